@@ -21,6 +21,7 @@ import { compareFoundings, foundingsTable } from './mesh/foundings.js'
 import { measureMeshes } from './mesh/measure.js'
 import { meshReport } from './mesh/report.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
+import { measureNeighbours, neighboursReport } from './scenarios/neighbours.js'
 import { compareOverload, overloadReport } from './scenarios/overload.js'
 import { measurePlanner, PLANNER_SIZES, plannerTable } from './scenarios/planner.js'
 import { measurePool, poolTable } from './scenarios/pool.js'
@@ -68,6 +69,11 @@ async function run (options: BenchOptions): Promise<void> {
   }
   const idle = options.parts.includes('idle') ? await measureIdle(options, say) : []
   if (idle.length > 0) console.log(`\nCPU time of the busiest of three nodes, with its application, ${method}\n\n${idleTable(idle)}`)
+  const neighbours = options.parts.includes('neighbours') ? await measureNeighbours(options, results, say) : []
+  if (neighbours.length > 0) {
+    const cores = options.neighbours.oneCore ? 'one core for all nodes' : `${machine.cores} cores for everything`
+    console.log(`\nA bystander beside other namespaces, in ms, ${cores}, with a key\n\n${await neighboursReport(neighbours)}`)
+  }
   const pool = options.parts.includes('pool') ? await measurePool(options.pool, say) : undefined
   if (pool !== undefined) {
     const { nodes, namespaces } = pool.sizes
@@ -125,7 +131,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    growth, cold, distance, overload, hosted, calls, mesh, foundings, idle
+    growth, cold, distance, overload, hosted, calls, mesh, foundings, idle, neighbours
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

@@ -18,7 +18,7 @@ export async function programsForBaseline (baseline: string): Promise<BaselinePr
   }
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-baseline-'))
   const root = join(directory, 'dist')
-  for (const folder of ['bench', 'test/support', 'integration/support/overload']) {
+  for (const folder of ['bench', 'test/support', 'integration/support/overload', 'integration/support/neighbours']) {
     await cp(programPath(folder), join(root, folder), { recursive: true })
   }
   await cp(resolve(baseline, 'package.json'), join(directory, 'package.json'))

@@ -1,7 +1,9 @@
 import { parseArgs } from 'node:util'
+import { ROWS } from '../../integration/support/neighbours/rows.js'
 import { MIN_MESH_NODES } from '../mesh/api.js'
 import { MIN_POOL_SIZES, POOL_SIZES } from '../scenarios/pool.js'
 import { PEERS } from '../systems/peers.js'
+import type { NodeKind } from '../../integration/support/neighbours/application.js'
 import type { MeshOptions } from '../mesh/measure.js'
 import type { PoolSizes } from '../scenarios/pool.js'
 import type { PeerName } from '../systems/peers.js'
@@ -14,6 +16,17 @@ export interface Founding {
   readonly namespaces: number
   /** `expect` has three founders, and `auto` has one. */
   readonly mode: 'expect' | 'auto'
+}
+
+export interface NeighboursOptions {
+  readonly rows: ReadonlyArray<{ readonly name: string, readonly size: number }>
+  readonly kinds: readonly NodeKind[]
+  /** Length of each flood. */
+  readonly seconds: number
+  readonly oneCore: boolean
+  readonly twin: boolean
+  /** Another built copy of this repository to measure instead of this one. */
+  readonly build: string | undefined
 }
 
 export interface BenchOptions {
@@ -56,6 +69,7 @@ export interface BenchOptions {
   /** Numbers of finished orders and of values, for the part `growth`. */
   readonly growth: { readonly orders: readonly number[], readonly values: readonly number[] }
   readonly pool: PoolSizes
+  readonly neighbours: NeighboursOptions
   readonly mesh: MeshOptions
   readonly foundings: readonly Founding[]
   /** `factors` are the offered rates, as multiples of the capacity. */
@@ -64,7 +78,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle'
+  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle', 'neighbours'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -74,7 +88,7 @@ const COMPARED: readonly string[] = ['own', 'plain', ...PEERS, 'bullmq', 'nats',
 
 export const help = `npm run bench [-- OPTIONS]
 
-  --seconds N         length of each measurement (default 4, and 15 for overload and hosted)
+  --seconds N         length of each measurement (default 4, 10 for neighbours, and 15 for overload and hosted)
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
   --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers and overload (default 6)
   --concurrency LIST  numbers of requests in flight at the same time, for writes and reads (default 1,16,64,256,1024)
@@ -86,6 +100,7 @@ export const help = `npm run bench [-- OPTIONS]
                         groups      writes that are spread over many namespaces, against NATS JetStream
                         namespaces  time, CPU and memory that many namespaces cost
                         idle        CPU time of idle namespaces and tenants, with createNode and spawnNode
+                        neighbours  calls, locks and cron runs of a small namespace while other namespaces of its nodes are busy
                         pool        a pool under writes, while nodes are lost, added and drained
                         planner     the planner of pools alone, with 1,000 nodes and a million namespaces
                         sizes       many keys, large values, five members
@@ -112,6 +127,12 @@ export const help = `npm run bench [-- OPTIONS]
   --failovers N       number of times to kill and to freeze the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces and idle (default 1,100,1000). Takes six minutes for each, or more
   --groups LIST       numbers of namespaces for --only groups (default 100,1000)
+  --rows LIST         rows for --only neighbours, each as NAME or NAME:SIZE (default: all). bench/README.md has the names
+  --small             for --only neighbours: rows without a SIZE get their small size
+  --kinds LIST        kinds of node for --only neighbours: spawnNode (default), createNode, or both
+  --one-core          for --only neighbours: all nodes share one core. Needs taskset
+  --no-twin           for --only neighbours: leave out the twin, which halves the number of processes
+  --build DIR         for --only neighbours: measure another built copy of this repository instead of this one
   --orders LIST       numbers of finished orders for --only growth (default 0,10000,30000), or none
   --values LIST       numbers of values for --only growth (default 100000,1000000), or none
   --pool-nodes N      number of processes for --only pool (default 7, at least 5)
@@ -131,7 +152,7 @@ export const help = `npm run bench [-- OPTIONS]
   --minutes N         length of the load for --only endurance (default 60), and of the ordinary application of --only hosted (default 3)
   --tuned             run the nodes with the settings for V8 and glibc of examples/deploy/Containerfile
   --profile           write CPU profiles of raftmesh's leader, a follower and the load process to bench/results, and print a summary.
-                      For writes and reads`
+                      For writes and reads. For neighbours, it profiles the three nodes`
 
 export class UsageError extends Error {
   constructor (message: string) {
@@ -194,6 +215,14 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000))),
     groups: (values.groups ?? '100,1000').split(',').map(text => Math.ceil(number(text, 1, 'groups', 100_000))),
     growth: { orders: counts(0, values.orders ?? '0,10000,30000', 'orders'), values: counts(1, values.values ?? '100000,1000000', 'values') },
+    neighbours: {
+      rows: (values.rows?.split(',') ?? Object.keys(ROWS)).map(text => neighboursRow(text, values.small === true)),
+      kinds: (values.kinds ?? 'spawnNode').split(',').map(nodeKind),
+      seconds: number(values.seconds, 10, 'seconds', 3_600),
+      oneCore: values['one-core'] === true,
+      twin: values['no-twin'] !== true,
+      build: values.build
+    },
     overload: {
       operation: values.pushes === true ? 'push' : 'set',
       seconds: number(values.seconds, 15, 'seconds', 3_600),
@@ -222,6 +251,17 @@ function founding (text: string): Founding {
   return { nodes: Number(nodes), namespaces: Number(namespaces), mode: auto === undefined ? 'expect' : 'auto' }
 }
 
+function neighboursRow (text: string, isSmall: boolean): NeighboursOptions['rows'][number] {
+  const [, name = '', size] = /^([^:]+)(?::([1-9]\d*))?$/.exec(text) as Array<string | undefined> | null ?? []
+  if (!Object.hasOwn(ROWS, name)) throw new UsageError(`--rows takes NAME or NAME:SIZE, got "${text}". The names are ${Object.keys(ROWS).join(', ')}`)
+  return { name, size: Number(size ?? ROWS[name].sizes[isSmall ? 0 : 1]) }
+}
+
+function nodeKind (text: string): NodeKind {
+  if (text !== 'spawnNode' && text !== 'createNode') throw new UsageError(`--kinds takes spawnNode, createNode or spawnNode,createNode, got "${text}"`)
+  return text
+}
+
 function pattern (text: string): RegExp {
   try {
     return new RegExp(text)
@@ -243,6 +283,12 @@ interface Values {
   failovers?: string
   namespaces?: string
   groups?: string
+  rows?: string
+  small?: boolean
+  kinds?: string
+  'one-core'?: boolean
+  'no-twin'?: boolean
+  build?: string
   orders?: string
   values?: string
   'pool-nodes'?: string
@@ -281,6 +327,12 @@ function parse (argv: readonly string[]): { values: Values } {
         failovers: { type: 'string' },
         namespaces: { type: 'string' },
         groups: { type: 'string' },
+        rows: { type: 'string' },
+        small: { type: 'boolean' },
+        kinds: { type: 'string' },
+        'one-core': { type: 'boolean' },
+        'no-twin': { type: 'boolean' },
+        build: { type: 'string' },
         orders: { type: 'string' },
         values: { type: 'string' },
         'pool-nodes': { type: 'string' },

@@ -26,6 +26,8 @@ export interface BystanderReport {
   /** Number of cron ticks that ran. */
   readonly ticks: number
   readonly missedTicks: number
+  /** Wall time of each cron run, in ms. */
+  readonly runs: readonly number[]
   /** The reasons that the cron job gives for its latest skipped ticks. */
   readonly skipReasons: readonly string[]
   readonly writes: readonly QuietWrite[]
@@ -45,7 +47,7 @@ export async function startBystander (handle: Handle, clock: Clock, options: Bys
   const endLock = await holdLock(handle, options)
   const endJob = await holdJob(handle, options)
   const endTicks = await countTicks(handle, clock, options)
-  const endWrites = writeQuietly(handle, clock, options)
+  const endWrites = callQuietly(clock, async n => await handle.set(options.name, `${options.name} ${n}`))
   return async () => {
     const [writes, ticks] = await Promise.all([endWrites(), endTicks()])
     const losses: BystanderReport['losses'] = {}
@@ -107,9 +109,10 @@ async function holdJob (handle: Handle, { name, visibility }: BystanderOptions):
 
 async function countTicks (
   handle: Handle, clock: Clock, { name, tickSeconds = 1 }: BystanderOptions
-): Promise<() => Promise<Pick<BystanderReport, 'ticks' | 'missedTicks' | 'skipReasons'>>> {
+): Promise<() => Promise<Pick<BystanderReport, 'ticks' | 'missedTicks' | 'runs' | 'skipReasons'>>> {
   const slotOf = (time: number): number => Math.floor(time / 1_000 / tickSeconds)
   const slots: number[] = []
+  const runs: number[] = []
   let onTick = (): void => {}
   const untilTick = async (slot: number): Promise<void> => {
     await new Promise<void>(resolve => {
@@ -123,6 +126,7 @@ async function countTicks (
   }
   const subscription = await handle.cron.run(name, ({ tick }) => {
     slots.push(slotOf(tick.getTime()))
+    runs.push(clock.wall())
     onTick()
   })
   await Promise.all([untilTick(0), handle.cron.add({ name, schedule: `*/${tickSeconds} * * * * *`, delivery: 'at-most-once' })])
@@ -135,20 +139,21 @@ async function countTicks (
     await subscription.close()
     await handle.cron.remove(name)
     const ticks = slots.filter(slot => slot <= next).length
-    return { ticks, missedTicks: next - slots[0] + 1 - ticks, skipReasons }
+    return { ticks, missedTicks: next - slots[0] + 1 - ticks, runs, skipReasons }
   }
 }
 
-function writeQuietly (handle: Handle, clock: Clock, { name }: BystanderOptions): () => Promise<QuietWrite[]> {
+/** Makes a call at each interval, whether the earlier ones have ended or not. The returned function ends that, and waits for all calls. */
+export function callQuietly (clock: Clock, call: (n: number) => Promise<unknown>, everyMs = WRITE_EVERY_MS): () => Promise<QuietWrite[]> {
   const writes: Array<Promise<QuietWrite>> = []
   const stop = new AbortController()
   const write = async (): Promise<QuietWrite> => {
     const [began, start] = [clock.wall(), clock.now()]
-    const error = await handle.set(name, `${name} ${writes.length}`).then(() => undefined, String)
+    const error = await call(writes.length).then(() => undefined, String)
     return { began, ms: clock.now() - start, error }
   }
   const writing = (async () => {
-    for (; !stop.signal.aborted; await pause(clock, WRITE_EVERY_MS)) writes.push(write())
+    for (; !stop.signal.aborted; await pause(clock, everyMs)) writes.push(write())
   })()
   return async () => {
     stop.abort()

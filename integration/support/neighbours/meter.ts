@@ -1,0 +1,77 @@
+/** Measures the rounds of this process's event loop in CPU time, which other processes do not lengthen. */
+import { existsSync, openSync, readSync } from 'node:fs'
+import { PerformanceObserver } from 'node:perf_hooks'
+import { setImmediate as nextRound } from 'node:timers/promises'
+import { profilerMethods } from '../../../test/support/profiler.js'
+import type { PerformanceEntry } from 'node:perf_hooks'
+
+export interface Rounds {
+  /** CPU time of the longest round without garbage collection, in ms. */
+  readonly longestMs: number
+  /** Number of rounds above {@link ROUND_TARGET_MS}. */
+  readonly long: number
+  /** CPU time of all rounds with garbage collection, in ms. */
+  readonly cpuMs: number
+}
+
+/** `busyMs` is the wall time without the wait for events. */
+interface Round { readonly from: number, readonly to: number, readonly busyMs: number, readonly cpuMs: number }
+
+export const ROUND_TARGET_MS = 25
+/** Shorter rounds are not kept. */
+const SHORT_MS = 2
+const SCHEDSTAT = '/proc/thread-self/schedstat'
+
+/** Returns a function for the CPU time of this thread, in ms. An older Node outside Linux only knows that of the whole process. */
+function cpuClock (): () => number {
+  const { threadCpuUsage } = process as { threadCpuUsage?: () => NodeJS.CpuUsage }
+  if (threadCpuUsage === undefined && existsSync(SCHEDSTAT)) {
+    const [file, buffer] = [openSync(SCHEDSTAT, 'r'), Buffer.alloc(64)]
+    return () => Number.parseInt(buffer.toString('latin1', 0, readSync(file, buffer, 0, buffer.length, 0)), 10) / 1e6
+  }
+  return () => {
+    const { user, system } = threadCpuUsage?.() ?? process.cpuUsage()
+    return (user + system) / 1_000
+  }
+}
+
+/** Node reports collections in wall time. So the round loses the same share of its CPU time. */
+function withoutCollections ({ from, to, busyMs, cpuMs }: Round, collections: readonly PerformanceEntry[]): number {
+  const collectingMs = collections.reduce((sum, { startTime, duration }) => startTime >= from && startTime < to ? sum + duration : sum, 0)
+  return cpuMs * Math.max(0, 1 - collectingMs / busyMs)
+}
+
+/** Starts to measure, and to profile if `profile` names a file. Call the returned function to end both. */
+export async function startMeter (profile?: string): Promise<() => Promise<Rounds>> {
+  if (profile !== undefined) await profilerMethods.startProfile(null)
+  const cpu = cpuClock()
+  const rounds: Round[] = []
+  const collections: PerformanceEntry[] = []
+  const observer = new PerformanceObserver(list => { collections.push(...list.getEntries()) })
+  observer.observe({ entryTypes: ['gc'] })
+  const sample = (): { at: number, idle: number, cpu: number } => ({ at: performance.now(), idle: performance.nodeTiming.idleTime, cpu: cpu() })
+  const first = sample()
+  let last = first
+  // An immediate without a reference runs once in each round, but does not keep the loop from sleeping.
+  let immediate = setImmediate(function endRound () {
+    const next = sample()
+    const cpuMs = next.cpu - last.cpu
+    if (cpuMs > SHORT_MS) rounds.push({ from: last.at, to: next.at, busyMs: next.at - last.at - (next.idle - last.idle), cpuMs })
+    last = next
+    immediate = setImmediate(endRound).unref()
+  }).unref()
+  return async () => {
+    clearImmediate(immediate)
+    // Node reports a collection in a later round.
+    await nextRound()
+    collections.push(...observer.takeRecords())
+    observer.disconnect()
+    if (profile !== undefined) await profilerMethods.endProfile({ path: profile })
+    const times = rounds.map(round => withoutCollections(round, collections))
+    return {
+      longestMs: times.reduce((a, b) => Math.max(a, b), 0),
+      long: times.filter(ms => ms > ROUND_TARGET_MS).length,
+      cpuMs: last.cpu - first.cpu
+    }
+  }
+}
