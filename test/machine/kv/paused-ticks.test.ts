@@ -9,7 +9,9 @@ import type { KvCommand, TxnOp } from '../../../src/machine/index.js'
 
 it.each([false, true])('a long tick pauses, and has the same effect as without pauses (quota: %s)', async hasQuota => {
   let pauses = 0
-  const clock = { ...systemClock, now: () => 0, setImmediate: (fire: () => void) => { pauses++; return systemClock.setImmediate(fire) } }
+  let now = 0
+  // Each look at the clock uses up a round.
+  const clock = { ...systemClock, now: () => now += 10, setImmediate: (fire: () => void) => { pauses++; return systemClock.setImmediate(fire) } }
   const [machine, model] = [new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t', clock }), new MemoryKv()]
   await machine.open()
   const apply = async (inner: KvCommand, now: number): Promise<void> => {
