@@ -80,7 +80,7 @@ describe('limits for a hostile peer', () => {
     await expectHeld(0)
   })
 
-  it('bound the memory for responses that the peer does not read, by closing its stream', async () => {
+  it('bound the memory for responses that the peer does not read', async () => {
     await using stranger = await Stranger.create()
     const stream = await stranger.open(target.address, '/raft/v1')
     // Without a listener for messages, the stream reads nothing.

@@ -24,6 +24,14 @@ export class Fifo<T> {
     return item
   }
 
+  /** Removes and returns the first item that matches. */
+  remove (matches: (item: T) => boolean): T | undefined {
+    for (let at = this.#head; at < this.#items.length; at++) {
+      if (matches(this.#items[at] as T)) return at === this.#head ? this.shift() : this.#items.splice(at, 1)[0]
+    }
+    return undefined
+  }
+
   * [Symbol.iterator] (): Iterator<T> { for (let i = this.#head; i < this.#items.length; i++) yield this.#items[i] as T }
 
   /** Removes and returns all items, in order. */

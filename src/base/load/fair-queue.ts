@@ -1,6 +1,7 @@
 import { binarySearch } from '../binary-search.js'
 import { Fifo } from '../async/fifo.js'
 import { LazyMap } from '../memory/lazy-collections.js'
+import type { SharedLimit } from './shared-limit.js'
 
 interface Queued<T> { readonly item: T, readonly bytes: number }
 
@@ -27,8 +28,14 @@ export class FairQueue<K, T> {
   #length = 0
   #bytes = 0
 
+  /** @param limit - counts the queued bytes of each key. Ask it before a `push` */
+  constructor (private readonly limit?: SharedLimit<K>) {}
+
   get length (): number { return this.#length }
   get bytes (): number { return this.#bytes }
+
+  /** Size of the next item. 0 if there is none. */
+  get nextBytes (): number { return this.#order.at(0)?.items.first?.bytes ?? 0 }
 
   has (key: K): boolean { return this.#flows.has(key) }
   bytesOf (key: K): number { return this.#flows.get(key)?.bytes ?? 0 }
@@ -45,6 +52,7 @@ export class FairQueue<K, T> {
     flow.bytes += bytes
     this.#length++
     this.#bytes += bytes
+    this.limit?.add(key, bytes)
   }
 
   /** Removes and returns the next items, as many as fit in the limits. The first one always fits. */
@@ -81,9 +89,22 @@ export class FairQueue<K, T> {
     return removed
   }
 
+  /** Removes one item. It is fast for the oldest ones of a key, which are the first to time out. */
+  delete (key: K, item: T): void {
+    const flow = this.#flows.get(key)
+    const first = flow?.items.first
+    const queued = flow?.items.remove(other => other.item === item)
+    if (flow === undefined || queued === undefined) return
+    this.#subtract(flow, queued.bytes)
+    if (queued !== first) return
+    flow.due -= queued.bytes
+    this.#requeue(flow, this.#order.indexOf(flow))
+  }
+
   /** Removes and returns all items, key by key. */
   drain (): T[] {
     const items = this.#order.flatMap(flow => flow.items.drain().map(({ item }) => item))
+    for (const { key, bytes } of this.#order) this.limit?.remove(key, bytes)
     this.#flows.clear()
     this.#order = []
     this.#time = this.#length = this.#bytes = 0
@@ -103,6 +124,7 @@ export class FairQueue<K, T> {
     flow.bytes -= bytes
     this.#length--
     this.#bytes -= bytes
+    this.limit?.remove(flow.key, bytes)
   }
 
   /** Moves the flow at position `at` to the place of its new first item, which begins at `due`. Forgets an empty flow. */
@@ -123,11 +145,3 @@ export class FairQueue<K, T> {
     else order.splice(binarySearch(0, order.length, at => order[at].due <= flow.due), 0, flow)
   }
 }
-
-/**
- * Returns whether a limit that keys share admits an amount. `own` is what one key would then hold, and `total` what all would.
- *
- * Everything is admitted up to `limit`, and a lone key gets no more. A further quarter is a reserve for keys that hold little: the more of
- * it is used, the less a key may hold. So a full queue holds back only the keys that fill it.
- */
-export function isWithinShare (own: number, total: number, limit: number): boolean { return own + 4 * total <= 5 * limit }

@@ -9,8 +9,8 @@ interface Use { amount: number, inReserve: number }
  * Work that has begun cannot be taken back. So the limit has a reserve of the same size, for namespaces that have little in progress.
  * One namespace alone gets exactly the limit.
  */
-export class SharedLimit {
-  readonly #uses = new Map<string, Use>()
+export class SharedLimit<K = string> {
+  readonly #uses = new Map<K, Use>()
   #total = 0
   #inReserve = 0
 
@@ -19,14 +19,14 @@ export class SharedLimit {
   get total (): number { return this.#total }
 
   /** Returns whether a namespace may add this amount. `factor` multiplies the limit for it, but not the reserve. */
-  admits (namespace: string, amount: number, factor = 1): boolean {
+  admits (namespace: K, amount: number, factor = 1): boolean {
     if (this.#fits(amount, factor)) return true
     const own = this.#uses.get(namespace)?.amount ?? 0
     const left = this.limit - this.#inReserve
     return own === 0 ? amount <= left : own + amount <= left * RESERVE_PART
   }
 
-  add (namespace: string, amount: number, factor = 1): void {
+  add (namespace: K, amount: number, factor = 1): void {
     let use = this.#uses.get(namespace)
     if (use === undefined) this.#uses.set(namespace, use = { amount: 0, inReserve: 0 })
     if (this.#total > 0 && !this.#fits(amount, factor)) {
@@ -37,7 +37,7 @@ export class SharedLimit {
     this.#total += amount
   }
 
-  remove (namespace: string, amount: number): void {
+  remove (namespace: K, amount: number): void {
     const use = this.#uses.get(namespace)
     if (use === undefined) return
     const fromReserve = Math.min(amount, use.inReserve)

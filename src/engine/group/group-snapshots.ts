@@ -220,8 +220,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     }
     this.#shrinking = options
     while (this.#shrinking === options && !group.ended) await builder.requestWhenIdle(this, 'shrink')
-    // The batch in flight, and the one with the deletion. A busy group always has further writes.
-    await writes.settled(group, 2)
+    await writes.written(group)
   }
 
   async #shrink (): Promise<void> {

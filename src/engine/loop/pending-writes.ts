@@ -1,3 +1,4 @@
+import { Fifo } from '../../base/async/fifo.js'
 import type { Entry, HardState, Message, SnapshotMeta, StorageAck, StorageWrite } from '../../raft/types.js'
 import type { GroupStorage, StoreOp } from '../../storage/types.js'
 
@@ -53,13 +54,20 @@ class MergedWrite {
 
 /** A write that has become durable. Its messages can now be sent, and the core gets its acknowledgements. */
 export type DurableWrite = Pick<MergedWrite, 'messages' | 'acks' | 'install'>
-type Item = MergedWrite | { readonly compactTo: { readonly index: number, readonly term: number } }
+interface Compaction { readonly compactTo: { readonly index: number, readonly term: number } }
+type Item = { readonly bytes: number } & (Compaction | { readonly write: StorageWrite, readonly install: SnapshotInstall | undefined })
 
-/** The writes of one group that wait for the next batch, in order. */
+/** What a write, and each of its entries, counts for in a batch besides the entries' data. */
+const WRITE_BYTES = 256
+const ENTRY_BYTES = 64
+
+/** The writes of one group that wait for a batch, in order. */
 export class PendingWrites {
   readonly #storage: Pick<GroupStorage, 'append' | 'compact'>
-  readonly #items: Item[] = []
+  readonly #items = new Fifo<Item>()
   #urgent = false
+  #added = 0
+  #removed = 0
 
   constructor (storage: Pick<GroupStorage, 'append' | 'compact'>) {
     this.#storage = storage
@@ -72,32 +80,39 @@ export class PendingWrites {
    */
   get urgent (): boolean { return this.#urgent }
 
+  /** What the waiting writes count for in a batch. */
+  get bytes (): number { return this.#added - this.#removed }
+  /** What all writes that wait no more have counted for. */
+  get removedBytes (): number { return this.#removed }
+
   /** Size of the entries that wait. */
   get entryBytes (): number {
     let bytes = 0
-    for (const item of this.#items) if (item instanceof MergedWrite) for (const { data } of item.entries) bytes += data.length
+    for (const item of this.#items) if ('write' in item) for (const { data } of item.write.entries) bytes += data.length
     return bytes
   }
 
   add (write: StorageWrite, install: SnapshotInstall | undefined): void {
-    const last = this.#items.at(-1)
-    if (!(last instanceof MergedWrite) || install !== undefined || !last.merge(write)) this.#items.push(new MergedWrite(write, install))
+    let bytes = WRITE_BYTES
+    for (const { data } of write.entries) bytes += ENTRY_BYTES + data.length
+    this.#push({ write, install, bytes })
     this.#urgent ||= write.mustSync || write.messages.length > 0 || write.snapshot !== undefined || write.entries.length > 0
   }
 
   /** Removes the log up to `index`. Does not wait for another write, because a quiet group may have none for a long time. */
   compact (index: number, term: number): void {
-    this.#items.push({ compactTo: { index, term } })
+    this.#push({ compactTo: { index, term }, bytes: WRITE_BYTES })
     this.#urgent = true
   }
 
-  /** Adds the operations of all waiting writes to `ops`. The caller must pass on the returned writes once the operations are durable. */
-  build (ops: StoreOp[]): { writes: DurableWrite[], sync: boolean } {
+  /**
+   * Adds the operations of the first writes to `ops`, until these count for `bytes`. The caller must pass on the returned writes once the
+   * operations are durable.
+   */
+  build (ops: StoreOp[], bytes = this.bytes): { writes: DurableWrite[], sync: boolean } {
     const writes: DurableWrite[] = []
     let sync = false
-    const items = this.#items.splice(0)
-    this.clear()
-    for (const item of items) {
+    for (const item of this.#take(bytes)) {
       if (!(item instanceof MergedWrite)) {
         this.#storage.compact(ops, item.compactTo.index, item.compactTo.term)
         // A store may lose an unsynced batch and keep a later one. The log records that this compaction deletes would then stay on disk,
@@ -115,7 +130,30 @@ export class PendingWrites {
   }
 
   clear (): void {
-    this.#items.length = 0
+    this.#items.drain()
+    this.#removed = this.#added
     this.#urgent = false
+  }
+
+  #push (item: Item): void {
+    this.#items.push(item)
+    this.#added += item.bytes
+  }
+
+  /** Removes the first writes, and merges those that follow each other. */
+  #take (bytes: number): Array<MergedWrite | Compaction> {
+    const taken: Array<MergedWrite | Compaction> = []
+    for (const end = this.#removed + bytes; this.#removed < end;) {
+      const item = this.#items.shift()
+      if (item === undefined) break
+      this.#removed += item.bytes
+      const last = taken.at(-1)
+      if (!('write' in item)) taken.push(item)
+      else if (!(last instanceof MergedWrite) || item.install !== undefined || !last.merge(item.write)) {
+        taken.push(new MergedWrite(item.write, item.install))
+      }
+    }
+    if (this.empty) this.#urgent = false
+    return taken
   }
 }

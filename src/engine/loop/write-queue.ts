@@ -1,4 +1,5 @@
 import { asError } from '../../errors.js'
+import { FairQueue } from '../../base/load/fair-queue.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreOp } from '../../storage/types.js'
 import type { DurableWrite, PendingWrites } from './pending-writes.js'
@@ -19,14 +20,22 @@ export interface WriteQueueEvents {
 }
 
 /**
- * Group commit for all groups of a node. At most one batch is on its way to the disk, and everything that is queued meanwhile forms the
- * next one. So the number of syncs depends on the speed of the disk, not on the number of writes.
+ * Size of a batch, unless a single write is larger. A batch is sealed and copied in one step, and every group waits for its sync. It is as
+ * large as a leader's window of unapplied entries, so that a lone group needs no more syncs for it.
+ */
+export const BATCH_BYTES = (4 << 20) + (256 << 10)
+
+/**
+ * Group commit for all groups of a node. At most one batch is on its way to the disk, and what is queued meanwhile forms the next one. So
+ * the number of syncs depends on the speed of the disk, not on the number of writes. If that is too much for a batch, groups take turns by
+ * bytes.
  */
 export class WriteQueue {
   readonly #store: OrderedStore
   readonly #clock: Clock
   readonly #events: WriteQueueEvents
-  #writers = new Set<Writer>()
+  /** Each item stands for the next pending writes of its group. */
+  readonly #queue = new FairQueue<Writer, { readonly writer: Writer, readonly bytes: number }>()
   #inFlight = new Set<Writer>()
   /** When the batch in flight was handed to the store. */
   #since: number | undefined
@@ -51,39 +60,40 @@ export class WriteQueue {
     return this.#since === undefined ? 0 : now - this.#since
   }
 
-  /** Includes the pending writes of `writer` in the next batch. */
+  /** Queues the pending writes of `writer` that are new. They go into one batch. */
   add (writer: Writer): void {
-    this.#writers.add(writer)
+    const bytes = writer.writes.bytes - this.#queue.bytesOf(writer)
+    if (bytes > 0) this.#queue.push(writer, { writer, bytes }, bytes)
     this.#urgent ||= writer.writes.urgent
   }
 
   /** Drops the pending writes of a group that has ended. */
   remove (writer: Writer): void {
     writer.writes.clear()
-    this.#writers.delete(writer)
+    this.#queue.remove(writer)
   }
 
   /** Whether `writer` has pending writes, or a write is on its way to the disk. */
-  has (writer: Writer): boolean { return this.#writers.has(writer) || this.#inFlight.has(writer) }
+  has (writer: Writer): boolean { return this.#queue.has(writer) || this.#inFlight.has(writer) }
 
   /** Writes the pending writes of `writer` at the next flush, even if they alone would not cause a batch. */
   makeUrgent (writer: Writer): void {
-    if (this.#writers.has(writer)) this.#urgent = true
+    if (this.#queue.has(writer)) this.#urgent = true
   }
 
-  /** Writes everything that is queued as one batch. Does nothing while another batch is in flight. */
+  /** Writes the next batch. Does nothing while another batch is in flight. */
   flush (): void {
     if (this.#failed || this.#since !== undefined || !this.#urgent) return
-    const writers = this.#writers
-    this.#writers = new Set()
-    this.#urgent = false
+    const shares = new Map<Writer, number>()
+    for (const { writer, bytes } of this.#queue.take(BATCH_BYTES)) shares.set(writer, (shares.get(writer) ?? 0) + bytes)
+    this.#urgent = this.#queue.length > 0
     const ops: StoreOp[] = []
     const writesByWriter: Array<[Writer, DurableWrite[]]> = []
     let sync = false
-    for (const writer of writers) {
+    for (const [writer, bytes] of shares) {
       const before = ops.length
       try {
-        const built = writer.writes.build(ops)
+        const built = writer.writes.build(ops, bytes)
         writesByWriter.push([writer, built.writes])
         sync ||= built.sync
       } catch (thrown) {
@@ -97,20 +107,30 @@ export class WriteQueue {
     void this.#write(ops, sync, writesByWriter)
   }
 
-  /** Resolves when `writer` has no pending write and none in flight, when the store has failed, or after `mostBatches` batches. */
-  async settled (writer: Writer, mostBatches = Infinity): Promise<void> {
-    for (let left = mostBatches; left > 0 && !this.#failed && (this.#inFlight.has(writer) || this.#writers.has(writer)); left--) {
-      this.#urgent ||= this.#writers.has(writer)
-      const batchEnds = new Promise<void>(resolve => { this.#waiting.push(resolve) })
-      this.flush()
-      await batchEnds
-    }
+  /** Resolves when `writer` has no pending write and none in flight, or when the store has failed. */
+  async settled (writer: Writer): Promise<void> {
+    while (!this.#failed && this.has(writer)) await this.#nextBatch(writer)
+  }
+
+  /** Like {@link settled}, but does not wait for later writes, of which a busy group always has some. */
+  async written (writer: Writer): Promise<void> {
+    const end = writer.writes.removedBytes + this.#queue.bytesOf(writer)
+    while (!this.#failed && writer.writes.removedBytes < end) await this.#nextBatch(writer)
+    if (!this.#failed && this.#inFlight.has(writer)) await this.#nextBatch(writer)
   }
 
   fail (): void {
     this.#failed = true
-    this.#writers.clear()
+    this.#queue.drain()
     this.#wakeWaiting()
+  }
+
+  /** Resolves when the batch in flight has ended. Begins one if there is none. */
+  #nextBatch (writer: Writer): Promise<void> {
+    this.makeUrgent(writer)
+    const batchEnds = new Promise<void>(resolve => { this.#waiting.push(resolve) })
+    this.flush()
+    return batchEnds
   }
 
   async #write (ops: readonly StoreOp[], sync: boolean, writesByWriter: ReadonlyArray<[Writer, DurableWrite[]]>): Promise<void> {

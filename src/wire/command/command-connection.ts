@@ -138,7 +138,7 @@ export class CommandConnection implements AsyncDisposable {
       this.#inflight.add(request, size)
       if (signal !== undefined) this.#watch(signal, request.id)
       if (keys !== undefined && this.#seal === undefined) this.#waitingForSalt.add(pending)
-      else this.#outbox.push(pending, size, isRenewal(request))
+      else this.#outbox.push(request.namespace, pending, size, isRenewal(request))
     })
   }
 
@@ -190,7 +190,7 @@ export class CommandConnection implements AsyncDisposable {
     if (acceptorSalt !== undefined) this.#seal = new CommandSeal({ ...ends, openerSalt: salt, acceptorSalt })
     for (const pending of this.#waitingForSalt) {
       const refused = this.#sealingError(pending.request.namespace)
-      if (refused === undefined) this.#outbox.push(pending, pending.size)
+      if (refused === undefined) this.#outbox.push(pending.request.namespace, pending, pending.size)
       else this.#settle(pending.request.id)?.reject(refused)
     }
     this.#waitingForSalt.clear()
@@ -309,8 +309,8 @@ export class CommandConnection implements AsyncDisposable {
     if (pending === undefined) return
     const { sent, keys, request } = pending
     const boxBytes = keys === undefined ? 0 : COMMAND_BOX_OVERHEAD + request.namespace.length
-    if (sent) this.#outbox.push({ cancels: pending }, CANCEL_BYTES + boxBytes)
-    else if (!this.#waitingForSalt.delete(pending)) this.#outbox.remove(pending)
+    if (sent) this.#outbox.push(request.namespace, { cancels: pending }, CANCEL_BYTES + boxBytes)
+    else if (!this.#waitingForSalt.delete(pending)) this.#outbox.remove(request.namespace, pending)
     const message = `the request to ${this.peer} was aborted ${sent ? 'after' : 'before'} it was sent: ${asError(reason).message}`
     pending.reject(new RequestLostError(message, sent, programCause(reason)))
   }

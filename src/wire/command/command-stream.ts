@@ -1,11 +1,13 @@
 import { unshared } from '../../base/bytes.js'
+import { SharedLimit } from '../../base/load/shared-limit.js'
 import {
   BusyError, ClosedError, MalformedFrameError, ProtocolVersionError, RaftMeshError, TooLargeError, UnknownOutcomeError, asError
 } from '../../errors.js'
 import { responseKey, unsealedRequest, openCommands } from './command-opener.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import {
-  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, failureOf, requestBytes, responseBytes
+  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, failureOf, isRenewal, requestBytes,
+  responseBytes
 } from './commands.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import { withHint } from './hints.js'
@@ -35,7 +37,7 @@ export interface CommandStreamInit {
   readonly clock: Clock
   readonly maxFrameBytes: number
   readonly partial?: PartialFrames
-  /** Maximum size of the responses that wait because the peer does not read them. */
+  /** Maximum size of the responses that wait because the peer does not read them. See {@link SharedLimit} for its reserve. */
   readonly maxQueueBytes: number
   readonly limit: RequestLimit
   /** This node's peer id. */
@@ -62,14 +64,17 @@ const HELLO_TIMEOUT_MS = 10_000
 export class CommandStream {
   readonly #framed: FramedStream
   readonly #outbox: Outbox<Item>
+  readonly #unread: SharedLimit
   readonly #contexts = new Map<number, Context>()
   readonly #helloTimer: Timer
   #seal: CommandSeal | undefined
   #helloReceived = false
 
   constructor (stream: FrameSource, private readonly peer: string, private readonly init: CommandStreamInit) {
+    this.#unread = new SharedLimit(init.maxQueueBytes)
     this.#outbox = new Outbox<Item>(() => this.#framed, {
       maxFrameBytes: init.maxFrameBytes,
+      limit: this.#unread,
       encode: items => this.#encode(items)
     })
     this.#helloTimer = init.clock.setTimer(HELLO_TIMEOUT_MS, () => {
@@ -131,7 +136,7 @@ export class CommandStream {
     const { namespace, keyId, sequence } = box
     const failure = wrong === undefined ? failureOf(opened) : this.#keyFailure(wrong, namespace)
     const size = COMMAND_BOX_OVERHEAD + 3 * (namespace.length + failure.message.length)
-    this.#push({ refusal: { namespace, keyId: keyId.slice(), sequence, failure } }, size)
+    this.#push(namespace, { refusal: { namespace, keyId: keyId.slice(), sequence, failure } }, size)
   }
 
   #serve ({ cancels, requests }: CommandFrame, envelope: Envelope | undefined): void {
@@ -150,20 +155,20 @@ export class CommandStream {
     const { namespace } = request
     const refused = this.#contexts.has(request.id)
       ? new BusyError(`request id ${request.id} is in use: wait for its response, or use another id`)
-      : this.init.limit.enter(size, request)
+      : this.#isHeldBack(request) ? this.#unreadError() : this.init.limit.enter(size, request)
     if (refused !== undefined) {
-      this.#answer(request.id, { failure: failureOf(refused) }, envelope)
+      this.#answer(request, { failure: failureOf(refused) }, envelope)
       return
     }
     const context = new Context(this.peer, envelope)
     this.#contexts.set(request.id, context)
     this.init.handle(copyBytes(request), context).then(response => {
       this.#leave(request.id, context, size, namespace)
-      this.#answer(request.id, response, envelope)
+      this.#answer(request, response, envelope)
     }, err => {
       this.#leave(request.id, context, size, namespace)
       if (!(err instanceof RaftMeshError) && !context.aborted) this.init.onError(asError(err).stack ?? asError(err).message)
-      this.#answer(request.id, { failure: failureOf(err) }, envelope)
+      this.#answer(request, { failure: failureOf(err) }, envelope)
     })
   }
 
@@ -174,7 +179,7 @@ export class CommandStream {
     if (ring === undefined) return false
     const wrong = unsealedRequest(this.init.self, namespace, ring)
     this.init.onSealRejected(wrong)
-    this.#answer(request.id, { failure: this.#keyFailure(wrong, namespace) }, undefined)
+    this.#answer(request, { failure: this.#keyFailure(wrong, namespace) }, undefined)
     return true
   }
 
@@ -187,8 +192,19 @@ export class CommandStream {
     if (this.#contexts.get(id) === context) this.#contexts.delete(id)
   }
 
-  #answer (id: number, body: Omit<Response, 'id'>, envelope: Envelope | undefined): void {
+  /** Returns whether a request must not begin, because the responses of its namespace have a large part in a full queue. */
+  #isHeldBack (request: Request): boolean {
+    const { maxQueueBytes } = this.init
+    return this.#unread.total > maxQueueBytes && this.#outbox.bytesOf(request.namespace) > maxQueueBytes / 8 && !isRenewal(request)
+  }
+
+  #unreadError (): Error {
+    return new BusyError(`${this.#unread.total} bytes of responses are waiting for you on this node: request less data at a time`)
+  }
+
+  #answer (request: Pick<Request, 'id' | 'namespace'>, body: Omit<Response, 'id'>, envelope: Envelope | undefined): void {
     if (this.#framed.closed) return
+    const { id, namespace } = request
     const response: Response = { id, ...body }
     // Set again, because nothing in the body may replace it.
     response.id = id
@@ -199,15 +215,21 @@ export class CommandStream {
       const error = body.proposed === undefined
         ? new TooLargeError(`${what}: request less data at a time`)
         : withHint(new UnknownOutcomeError(`${what}: the write may have happened, so read the data to find out`), 'no-result')
-      this.#answer(id, { failure: failureOf(error) }, envelope)
+      this.#answer(request, { failure: failureOf(error) }, envelope)
       return
     }
-    this.#push({ response, envelope }, size)
+    if (isOfRead(response) && this.#unread.total > 0 && !this.#unread.admits(namespace, size)) {
+      this.#answer(request, { failure: failureOf(this.#unreadError()) }, envelope)
+      return
+    }
+    // The queue keeps the name, which the peer has chosen.
+    this.#push(namespace, { response, envelope }, size + namespace.length)
   }
 
-  #push (item: Item, size: number): void {
-    this.#outbox.push(item, size)
-    if (this.#outbox.bytes <= this.init.maxQueueBytes) return
+  #push (namespace: string, item: Item, size: number): void {
+    this.#outbox.push(namespace, item, size)
+    // Refusals and the results of writes cannot be refused. Closing hits all namespaces, so they may first use up the reserve.
+    if (this.#outbox.bytes <= 2 * this.init.maxQueueBytes) return
     this.#framed.abort(
       new BusyError(`${this.peer} does not read its responses: closing the stream with ${this.#outbox.bytes} bytes queued`))
   }
@@ -242,6 +264,10 @@ export class CommandStream {
     }
   }
 }
+
+/** Returns whether a response has data that the caller can simply request again. */
+const isOfRead = ({ got, gotMany, rowList, changeList, machineAnswer }: Response): boolean =>
+  (got ?? gotMany ?? rowList ?? changeList ?? machineAnswer) !== undefined
 
 /** Creates its AbortController only when the signal is read, because controllers are expensive and few handlers use the signal. */
 class Context implements RequestContext {

@@ -1,58 +1,57 @@
 import { asError } from '../../errors.js'
 import { atEndOfTurn } from '../../libp2p/end-of-turn.js'
+import { FairQueue } from '../../base/load/fair-queue.js'
 import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { GATHERED_FRAME_BYTES } from '../stream/frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
+import type { SharedLimit } from '../../base/load/shared-limit.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 
 export interface OutboxInit<T> {
   readonly maxFrameBytes: number
+  /** Counts the queued bytes that are not urgent. */
+  readonly limit?: SharedLimit
   /** Encodes the items of one frame. A large frame is freed when it has been sent. */
   readonly encode: (items: T[]) => Uint8Array
   /** Called with the items that have been handed to the stream. */
   readonly onSent?: (items: readonly T[]) => void
 }
 
-/** Gathers everything that is sent on a stream in one turn of the event loop into one send, because a stream's cost is per send. */
+/**
+ * Gathers everything that is sent on a stream in one turn of the event loop into one send, because a stream's cost is per send. If that is
+ * too much for a frame, namespaces take turns by bytes.
+ */
 export class Outbox<T> {
-  #items: T[] = []
-  #sizes: number[] = []
-  /** Number of urgent items. They are the first ones. */
-  #urgent = 0
-  #queued = 0
+  readonly #urgent = new FairQueue<string, T>()
+  readonly #others: FairQueue<string, T>
   #ended = false
 
-  constructor (private readonly framed: () => FramedStream | undefined, private readonly init: OutboxInit<T>) {}
+  constructor (private readonly framed: () => FramedStream | undefined, private readonly init: OutboxInit<T>) {
+    this.#others = new FairQueue(init.limit)
+  }
 
   /** Number of queued bytes. They wait until the end of the turn, or longer if the peer reads too slowly. */
-  get bytes (): number { return this.#queued }
+  get bytes (): number { return this.#urgent.bytes + this.#others.bytes }
+
+  bytesOf (namespace: string): number { return this.#others.bytesOf(namespace) }
 
   /** Queues an item. `size` is the most bytes that it can take in a frame. An urgent item overtakes all that are not. */
-  push (item: T, size: number, isUrgent = false): void {
+  push (namespace: string, item: T, size: number, isUrgent = false): void {
     if (this.#ended) return
-    if (isUrgent) {
-      this.#items.splice(this.#urgent, 0, item)
-      this.#sizes.splice(this.#urgent++, 0, size)
-    } else {
-      this.#items.push(item)
-      this.#sizes.push(size)
-    }
-    this.#queued += size
+    const queue = isUrgent ? this.#urgent : this.#others
+    queue.push(namespace, item, size)
     atEndOfTurn(this.flush)
   }
 
   /** Removes an item that has not been sent. */
-  remove (item: T): void {
-    const at = this.#items.indexOf(item)
-    if (at < 0) return
-    if (at < this.#urgent) this.#urgent--
-    this.#items.splice(at, 1)
-    this.#queued -= this.#sizes.splice(at, 1)[0]
+  remove (namespace: string, item: T): void {
+    this.#urgent.delete(namespace, item)
+    this.#others.delete(namespace, item)
   }
 
   readonly flush = (): void => {
     const framed = this.framed()
-    while (this.#items.length > 0 && framed?.writable === true) {
+    while (this.bytes > 0 && framed?.writable === true) {
       const items = this.#takeFrame()
       let frame: Uint8Array
       try {
@@ -70,25 +69,18 @@ export class Outbox<T> {
 
   end (): void {
     this.#ended = true
-    this.#items = []
-    this.#sizes = []
-    this.#queued = 0
+    this.#urgent.drain()
+    this.#others.drain()
   }
 
   #takeFrame (): T[] {
     const maxBytes = Math.min(this.init.maxFrameBytes, GATHERED_FRAME_BYTES)
-    let count = 0
-    let size = 0
-    while (count < this.#items.length && count < MAX_FRAME_ITEMS) {
-      const next = this.#sizes[count]
-      if (count > 0 && size + next > maxBytes) break
-      size += next
-      count++
+    if (this.#urgent.length === 0) return this.#others.take(maxBytes, MAX_FRAME_ITEMS)
+    // One frame costs less than two.
+    if (this.bytes <= maxBytes && this.#urgent.length + this.#others.length <= MAX_FRAME_ITEMS) {
+      return [...this.#urgent.take(maxBytes), ...this.#others.take(maxBytes)]
     }
-    this.#queued -= size
-    this.#urgent = Math.max(0, this.#urgent - count)
-    this.#sizes.splice(0, count)
-    return this.#items.splice(0, count)
+    return this.#urgent.take(maxBytes, MAX_FRAME_ITEMS)
   }
 }
 

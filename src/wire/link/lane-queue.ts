@@ -1,8 +1,9 @@
 import { BATCH_OVERHEAD, BOX_OVERHEAD, MAX_BATCHES, encodeBatches } from './link-frames.js'
-import { encodeGroupMessages, MAX_GROUP_MESSAGES, messageBytesBound } from './messages.js'
+import { encodeGroupMessages, MAX_GROUP_MESSAGES, MESSAGE_BYTES, messageBytesBound } from './messages.js'
 import { Arena } from '../../base/memory/arena.js'
 import { asError } from '../../errors.js'
-import { LazyMap } from '../../base/memory/lazy-collections.js'
+import { FairQueue } from '../../base/load/fair-queue.js'
+import { SharedLimit } from '../../base/load/shared-limit.js'
 import { GATHERED_FRAME_BYTES, LARGE_FRAME_BYTES } from '../stream/frames.js'
 import type { GroupKeyRings, SealedGroup } from './group-key-rings.js'
 import type { Batch } from './link-frames.js'
@@ -10,7 +11,7 @@ import type { LinkSeal } from './link-seal.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { MemberId, Message } from '../../raft/types.js'
 
-/** The queued messages from one member to another. */
+/** Messages of one group, from one member to another. */
 interface Pending {
   readonly clusterId: Uint8Array
   readonly from: MemberId
@@ -26,18 +27,20 @@ interface Pending {
 /** Holds the bodies of large batches until they are copied into their frame. */
 const bodies = new Arena(3 * 1024 * 1024)
 
+const MAX_OVERHEAD = BATCH_OVERHEAD + BOX_OVERHEAD
+
 /**
- * The messages that wait for one lane to one peer, grouped by group. If there are too many bytes, new messages are dropped, which Raft
- * allows. The older ones stay, because without them the receiver could not use the new ones.
+ * The messages that wait for one lane to one peer. Groups take turns by bytes. If there are too many bytes, new messages of the groups that
+ * fill the queue are dropped, which Raft allows. The older ones stay, because without them the receiver could not use the new ones.
  */
 export class LaneQueue {
-  readonly #pending: Pending[] = []
-  /**
-   * The batch of each group that still accepts messages. The key is the array itself, because the engine uses one
-   * array for each cluster id. A Map that lives long would keep sent batches in memory.
-   */
-  readonly #open = new LazyMap<Uint8Array, Pending>()
-  #queued = 0
+  /** Each item is one message. The key is the array itself, because the engine uses one array for each cluster id. */
+  readonly #queue: FairQueue<Uint8Array, Pending>
+  /** Messages whose turn came before they could be sealed. */
+  readonly #held: FairQueue<Uint8Array, Pending>
+  readonly #limit: SharedLimit<Uint8Array>
+  /** Size of the messages in one frame. It leaves room for a batch and a box around each, even if all are of the smallest kind. */
+  readonly #gatheredBytes: number
 
   constructor (
     readonly maxBytes: number,
@@ -45,31 +48,24 @@ export class LaneQueue {
     private readonly groups: Pick<GroupKeyRings, 'sealed'>,
     /** Called when a batch cannot be encoded, which is a bug in the sender. The batch is dropped, which Raft allows. */
     private readonly onUnencodable: (error: Error, messages: number) => void
-  ) {}
+  ) {
+    this.#limit = new SharedLimit(maxBytes)
+    this.#queue = new FairQueue(this.#limit)
+    this.#held = new FairQueue(this.#limit)
+    this.#gatheredBytes = Math.min(maxFrameBytes * MESSAGE_BYTES / (MESSAGE_BYTES + MAX_OVERHEAD), GATHERED_FRAME_BYTES)
+  }
 
-  get bytes (): number { return this.#queued }
-  get empty (): boolean { return this.#pending.length === 0 }
+  get bytes (): number { return this.#limit.total }
+  get empty (): boolean { return this.#queue.length + this.#held.length === 0 }
 
-  /** Queues a message. Returns false if it was dropped, because the queue is full or the message alone is too large for a frame. */
+  /** Queues a message. Returns false if it was dropped, because its group fills the queue or the message is too large for a frame. */
   push (clusterId: Uint8Array, from: MemberId, to: MemberId, message: Message, fingerprint?: Fingerprint): boolean {
     // The engine creates this message for itself. It is never sent.
     if (message.type === 'install-snapshot') return false
-    const size = messageBytesBound(message)
-    if (size + 2 * MAX_OVERHEAD > this.maxFrameBytes || this.#queued + size > this.maxBytes) return false
-    let batch = this.#open.get(clusterId)
-    // Each batch fits in a frame, so batches never have to be split.
-    const isFull = batch !== undefined &&
-      (batch.bytes + size + 2 * MAX_OVERHEAD > this.#gatheredBytes || batch.messages.length >= MAX_GROUP_MESSAGES)
-    if (batch === undefined || batch.from !== from || batch.to !== to || isFull) {
-      const group = this.groups.sealed(clusterId)
-      batch = { clusterId, from, to, messages: [], group, fingerprint, bytes: overhead(group) }
-      this.#open.set(clusterId, batch)
-      this.#pending.push(batch)
-    }
-    batch.messages.push(message)
-    batch.fingerprint = fingerprint
-    batch.bytes += size
-    this.#queued += size
+    const bytes = messageBytesBound(message)
+    if (bytes + 2 * MAX_OVERHEAD > this.maxFrameBytes || !this.#limit.admits(clusterId, bytes)) return false
+    const group = this.groups.sealed(clusterId)
+    this.#queue.push(clusterId, { clusterId, from, to, messages: [message], group, fingerprint, bytes }, bytes)
     return true
   }
 
@@ -78,21 +74,16 @@ export class LaneQueue {
    * sealed stay in the queue.
    */
   takeFrame (seal?: LinkSeal): Uint8Array | undefined {
+    if (seal !== undefined && this.#held.length > 0) for (const p of this.#drain()) this.#queue.push(p.clusterId, p, p.bytes)
     const packed = new FramePacker()
-    const held: Pending[] = []
-    let size = 0
-    let visited = 0
-    for (const p of this.#pending) {
-      if (p.group === undefined || seal !== undefined) {
-        // This uses the upper bound of each size, so that each body is encoded only once.
-        if (packed.count > 0 && (size + p.bytes > this.#gatheredBytes || packed.count >= MAX_BATCHES)) break
-        if (this.#pack(p, packed)) size += p.bytes
-        this.#queued -= p.bytes - overhead(p.group)
-        if (this.#open.get(p.clusterId) === p) this.#open.delete(p.clusterId)
-      } else held.push(p)
-      visited++
+    while (packed.count === 0 && this.#queue.length > 0) {
+      const sendable: Pending[] = []
+      for (const p of this.#queue.take(this.#gatheredBytes, Math.min(MAX_GROUP_MESSAGES, MAX_BATCHES))) {
+        if (p.group === undefined || seal !== undefined) sendable.push(p)
+        else this.#held.push(p.clusterId, p, p.bytes)
+      }
+      for (const batch of joinByGroup(sendable)) this.#pack(batch, packed)
     }
-    this.#pending.splice(0, visited, ...held)
     try {
       return packed.frame(seal)
     } finally {
@@ -102,39 +93,44 @@ export class LaneQueue {
 
   /** Drops all messages that must be sealed. Returns their number. */
   dropSealed (): number {
-    let dropped = 0
-    for (const p of this.#pending) {
-      if (p.group === undefined) continue
-      dropped += p.messages.length
-      this.#queued -= p.bytes - overhead(p.group)
-      if (this.#open.get(p.clusterId) === p) this.#open.delete(p.clusterId)
-    }
-    if (dropped > 0) this.#pending.splice(0, this.#pending.length, ...this.#pending.filter(p => p.group === undefined))
-    return dropped
+    const all = this.#drain()
+    for (const p of all) if (p.group === undefined) this.#queue.push(p.clusterId, p, p.bytes)
+    return all.length - this.#queue.length
   }
 
   /** Drops all messages. Returns their number. */
-  clear (): number {
-    let dropped = 0
-    for (const p of this.#pending) dropped += p.messages.length
-    this.#pending.length = 0
-    this.#open.clear()
-    this.#queued = 0
-    return dropped
-  }
+  clear (): number { return this.#drain().length }
 
-  get #gatheredBytes (): number { return Math.min(this.maxFrameBytes, GATHERED_FRAME_BYTES) }
+  /** Removes and returns all messages, those of each group in order. */
+  #drain (): Pending[] { return [...this.#held.drain(), ...this.#queue.drain()] }
 
-  #pack (p: Pending, packed: FramePacker): boolean {
+  #pack (p: Pending, packed: FramePacker): void {
     try {
-      const into = p.bytes < LARGE_FRAME_BYTES ? undefined : bodies.allocate(p.bytes)
+      const into = p.bytes < LARGE_FRAME_BYTES ? undefined : bodies.allocate(p.bytes + MAX_OVERHEAD)
       packed.add(p.group, { clusterId: p.clusterId, body: encodeGroupMessages(p.from, p.to, p.messages, into, p.fingerprint) })
-      return true
     } catch (err) {
       this.onUnencodable(asError(err), p.messages.length)
-      return false
     }
   }
+}
+
+/** Moves the messages of each group into its first item, as long as they have the same members and keys. Returns those items. */
+function joinByGroup (items: Pending[]): Pending[] {
+  if (items.length < 2) return items
+  const batches: Pending[] = []
+  const open = new Map<Uint8Array, Pending>()
+  for (const p of items) {
+    const batch = open.get(p.clusterId)
+    if (batch?.from === p.from && batch.to === p.to && batch.group === p.group) {
+      batch.messages.push(...p.messages)
+      batch.fingerprint = p.fingerprint
+      batch.bytes += p.bytes
+    } else {
+      open.set(p.clusterId, p)
+      batches.push(p)
+    }
+  }
+  return batches
 }
 
 /** Builds one frame from unsealed batches, and one sealed box for each group that has keys. */
@@ -160,7 +156,3 @@ class FramePacker {
     return encodeBatches(this.#clear, [...this.#sealed].map(([group, batches]) => seal.box(group, encodeBatches(batches))))
   }
 }
-
-const MAX_OVERHEAD = BATCH_OVERHEAD + BOX_OVERHEAD
-
-function overhead (group: SealedGroup | undefined): number { return group === undefined ? BATCH_OVERHEAD : MAX_OVERHEAD }

@@ -22,6 +22,9 @@ export const MAX_GROUP_MESSAGES = 65_536
  */
 export const MAX_FRAME_ENTRIES = 262_144
 
+/** The most bytes that a message takes without its entries. */
+export const MESSAGE_BYTES = 96
+
 /** Number of log entries that may still be decoded from a frame. */
 export interface EntryBudget { entries: number }
 
@@ -72,7 +75,7 @@ export function encodeGroupMessages (
 
 /** Returns the most bytes that a message can take on the wire, without encoding it. There is room for a fingerprint, too. */
 export function messageBytesBound (message: Message): number {
-  let size = 96
+  let size = MESSAGE_BYTES
   if (message.type === 'append') for (const e of message.entries) size += e.data.byteLength + (e.note?.byteLength ?? 0) + 48
   return size
 }

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { FairQueue, isWithinShare } from '../../../src/base/load/fair-queue.js'
+import { FairQueue } from '../../../src/base/load/fair-queue.js'
+import { SharedLimit } from '../../../src/base/load/shared-limit.js'
 
 const MIB = 1 << 20
 interface Item { readonly key: string, readonly bytes: number }
@@ -56,9 +57,11 @@ describe('FairQueue', () => {
     const step = fc.oneof(
       { weight: 4, arbitrary: fc.record({ push: key, bytes: fc.integer({ min: 1, max: 1_000 }) }) },
       fc.record({ take: fc.nat(2_000), items: fc.integer({ min: 1, max: 5 }) }),
+      fc.record({ delete: fc.nat(5) }),
       fc.record({ remove: key, over: fc.nat(1_000) }))
     fc.assert(fc.property(fc.array(step, { size: 'large' }), steps => {
-      const queue = new FairQueue<string, Item>()
+      const limit = new SharedLimit(5_000)
+      const queue = new FairQueue<string, Item>(limit)
       let model: Item[] = []
       for (const next of steps) {
         if ('push' in next) {
@@ -70,6 +73,8 @@ describe('FairQueue', () => {
           expect(taken.length).toBeLessThanOrEqual(next.items)
           if (taken.length > 1) expect(taken.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThanOrEqual(next.take)
           for (const item of taken) expect(model.splice(model.findIndex(({ key }) => key === item.key), 1)[0]).toBe(item)
+        } else if ('delete' in next) {
+          for (const item of model.splice(next.delete, 1)) queue.delete(item.key, item)
         } else {
           const removed = queue.remove(next.remove, ({ bytes }) => bytes > next.over)
           expect(removed).toEqual(model.filter(({ key, bytes }) => key === next.remove && bytes > next.over))
@@ -77,27 +82,10 @@ describe('FairQueue', () => {
         }
         expect([queue.length, queue.bytesOf('a'), queue.has('a')]).toEqual([model.length, bytesOf(model, 'a'), bytesOf(model, 'a') > 0])
         expect(queue.bytes).toBe(bytesOf(model, 'a') + bytesOf(model, 'b') + bytesOf(model, 'c'))
+        expect(limit.total).toBe(queue.bytes)
       }
       expect(new Set(queue.drain())).toEqual(new Set(model))
-      expect([queue.length, queue.bytes]).toEqual([0, 0])
+      expect([queue.length, queue.bytes, limit.total]).toEqual([0, 0, 0])
     }), { numRuns: 30 })
-  })
-})
-
-describe('isWithinShare', () => {
-  it('gives a lone key the limit and no more', () => {
-    expect([isWithinShare(100, 100, 100), isWithinShare(101, 101, 100)]).toEqual([true, false])
-  })
-
-  it.each([1, 8, 30])('leaves room for a small key when %d keys take all they can, within a quarter over the limit', keys => {
-    const held = new Array<number>(keys).fill(0)
-    let total = 0
-    for (let i = 0; i < 20_000; i++) {
-      if (!isWithinShare(held[i % keys] + 1, total + 1, 10_000)) continue
-      held[i % keys]++
-      total++
-    }
-    expect(total).toBeLessThan(12_500)
-    expect(isWithinShare(50, total + 50, 10_000)).toBe(true)
   })
 })

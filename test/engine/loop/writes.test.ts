@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { PendingWrites } from '../../../src/engine/loop/pending-writes.js'
-import { WriteQueue } from '../../../src/engine/loop/write-queue.js'
+import { BATCH_BYTES, WriteQueue } from '../../../src/engine/loop/write-queue.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { entry } from '../support/proposals.js'
 import { SimClock } from '../support/sim-clock.js'
@@ -139,6 +139,60 @@ describe('the write queue', () => {
     expect(store.history.map(({ ops, sync }) => [ops.length, sync])).toEqual([[1, true], [2, true]])
     expect(one.delivered).toHaveLength(2)
     expect(two.delivered).toHaveLength(1)
+  })
+
+  const MIB = new Uint8Array(1 << 20)
+
+  function add (queue: WriteQueue, group: FakeGroup, index: number, data = MIB): void {
+    group.writes.add(write({ entries: [{ ...entry(index, 1), data }] }), undefined)
+    queue.add(group)
+  }
+
+  async function writeBatch ({ queue, go }: ReturnType<typeof made>): Promise<void> {
+    queue.flush()
+    await settle()
+    go()
+    await settle()
+  }
+
+  const durable = ({ delivered }: FakeGroup): number[] => delivered.flatMap(({ acks }) => acks.map(({ lastIndex }) => lastIndex))
+
+  it('limits each batch, and puts a small write into the next one, whatever the backlog of others', async () => {
+    const disk = made()
+    const [quiet, ...busy] = Array.from({ length: 4 }, () => new FakeGroup())
+    const all = Array.from({ length: 16 }, (_, i) => i + 1)
+    for (const group of busy) for (const index of all) add(disk.queue, group, index)
+    for (let batch = 1; disk.queue.isUrgent; batch++) {
+      add(disk.queue, quiet, batch, new Uint8Array(10))
+      await writeBatch(disk)
+      expect(durable(quiet)).toHaveLength(batch)
+      const counts = busy.map(group => durable(group).length)
+      expect(counts[0] + counts[1] + counts[2]).toBe(batch * Math.floor(BATCH_BYTES / MIB.length))
+      expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1)
+    }
+    for (const group of busy) expect([durable(group), disk.queue.has(group)]).toEqual([all, false])
+  })
+
+  it('keeps a write whole that is larger than a batch', async () => {
+    const disk = made()
+    const group = new FakeGroup()
+    group.writes.add(write({ entries: range(1, 9).map(small => ({ ...small, data: MIB })) }), undefined)
+    disk.queue.add(group)
+    await writeBatch(disk)
+    expect([durable(group), disk.queue.isUrgent]).toEqual([[9], false])
+  })
+
+  it('waits for the earlier writes of a group, however many batches they need, and not for later ones', async () => {
+    const disk = made()
+    const group = new FakeGroup()
+    for (let index = 1; index <= 14; index++) add(disk.queue, group, index)
+    group.writes.compact(3, 1)
+    disk.queue.add(group)
+    let seen: [number, number[]] | undefined
+    void disk.queue.written(group).then(() => { seen = [durable(group).length, [...group.storage.compactions]] })
+    for (let index = 15; index <= 40; index++) add(disk.queue, group, index)
+    while (disk.queue.has(group)) await writeBatch(disk)
+    expect(seen).toEqual([16, [3]])
   })
 
   it('returns how long the running write takes', async () => {

@@ -107,6 +107,25 @@ describe('LaneQueue', () => {
     expect(takeAll(q)).toEqual([])
   })
 
+  it('sends a small append before the backlog of other groups, and keeps the order of each', () => {
+    const { queue: q } = queue(64 << 20, 8 << 20)
+    const ids = [group(0), group(1), group(2)]
+    for (const id of ids.slice(1)) for (let i = 1; i <= 8; i++) q.push(id, from, to, append(300_000, i))
+    const first = q.takeFrame() as Uint8Array
+    q.push(ids[0], from, to, append(100))
+    const sent = messagesOf([first, ...takeAll(q)])
+    expect(sent.map(m => m.group).join('')).toBe('10212121212121212')
+    expect(sent.flatMap(m => m.group === 2 && m.message.type === 'append' ? m.message.prevIndex : [])).toEqual([0, 1, 2, 3, 4, 5, 6, 7])
+  })
+
+  it('drops only the messages of the group that fills it', () => {
+    const { queue: q } = queue(100_000, 100_000)
+    const busy = group(1)
+    while (q.push(busy, from, to, heartbeat(1))) expect(q.bytes).toBeLessThanOrEqual(100_000)
+    expect(q.push(group(2), from, to, append(3_000))).toBe(true)
+    expect(q.push(busy, from, to, heartbeat(1))).toBe(false)
+  })
+
   it('drops a message that is too large for a frame', () => {
     const { queue: q } = queue(1e9, 10_000)
     expect(q.push(group(1), from, to, append(10_000))).toBe(false)
