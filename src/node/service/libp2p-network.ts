@@ -29,7 +29,8 @@ import type { DialComponents, DialFailure } from '../../net/peers/peer-dialer.js
 import type { Connection } from '@libp2p/interface'
 
 export interface Libp2pNetworkInit extends
-  Pick<NodeContext, 'components' | 'clock' | 'random' | 'deadlines' | 'warn'>, Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints'>,
+  Pick<NodeContext, 'components' | 'clock' | 'random' | 'deadlines' | 'scheduler' | 'warn'>,
+  Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints'>,
   Pick<IdleConnectionsInit, 'isNeeded' | 'namespaces'> {
   /** Undefined on a libp2p node of the program's own, whose connections raftmesh never closes. */
   readonly ownDht: OwnDht | undefined
@@ -65,7 +66,7 @@ export class Libp2pNetwork implements NodeNetwork {
   readonly #connections: CommandConnections
 
   constructor (private readonly init: Libp2pNetworkInit) {
-    const { components, clock, random, deadlines, limits, keys, serve, namespaces } = init
+    const { components, clock, random, deadlines, scheduler, limits, keys, serve, namespaces } = init
     const { events, logger, peerStore, registrar, peerId } = components
     const log = logger.forComponent('raft')
     // Every libp2p node has these components. The public type leaves them out, because programs may implement it.
@@ -74,13 +75,15 @@ export class Libp2pNetwork implements NodeNetwork {
     const dialling = { events, logger, peerStore, registrar, peerId, connectionManager: dialer }
     const dialTimeoutMs = dialer.settings.dialMs
     const links = this.links = new LinkManager(dialling, {
-      clock, random, partial, dialTimeoutMs,
+      clock, scheduler, random, partial, dialTimeoutMs,
       maxFrameBytes: limits.frameBytes,
       maxControlQueueBytes: limits.controlQueueBytes,
       maxLogQueueBytes: limits.logQueueBytes,
       maxSnapshotStreams: limits.snapshots
     })
-    const requests = { clock, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes }
+    const requests = {
+      clock, scheduler, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes
+    }
     const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
     const self = { peer: peerId.toString() }
     const port = this.port = new CommandStreams(

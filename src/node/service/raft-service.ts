@@ -31,6 +31,7 @@ import { openRescueSocket } from './rescue-socket.js'
 import { limitConnections } from '../../net/connection-limit.js'
 import { withLibp2pCheck } from '../../libp2p/major-version.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
+import { Scheduler } from '../../base/async/scheduler.js'
 import { Deadlines } from '../../base/async/signals.js'
 import { checkLeave } from '../../protocol/member-changes.js'
 import { makeLocalClient } from './local-client.js'
@@ -247,7 +248,10 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       return request.passTo === undefined ? serve(this.#hosts, node, request, sender) : passage.pass(request, sender)
     }
     const { limits, advertise, entryPoints, balanceLeaders } = init
-    const shared = { components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock) }
+    const shared = {
+      components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock),
+      scheduler: new Scheduler(systemClock)
+    }
     const network = new Libp2pNetwork({
       ...shared, advertise, hasDisk, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,
       reservedRelays: () => this.relays?.reservedRelays,

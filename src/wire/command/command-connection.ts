@@ -14,6 +14,7 @@ import { keyName } from '../stream/stream-seal.js'
 import { RequestsInFlight } from './requests-in-flight.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { Timer } from '../../base/async/clock.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { Deadlines } from '../../base/async/signals.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BoxRefusal, Request, Response, SealedCommands } from './pb/command.js'
@@ -22,6 +23,8 @@ export interface CommandConnectionInit {
   readonly maxFrameBytes: number
   readonly maxInflight: number
   readonly maxInflightBytes: number
+  /** Gives a backlog its turns. Without it, all is sent at once. */
+  readonly scheduler?: Pick<Scheduler, 'serving'> | undefined
   /** This node's peer id. */
   readonly self: string
   /** A new random salt for this stream. The keys for sealed requests and responses are derived from it. */
@@ -92,6 +95,7 @@ export class CommandConnection implements AsyncDisposable {
     this.#inflight = new RequestsInFlight(init.maxInflight, init.maxInflightBytes)
     this.#outbox = new Outbox<Item>(() => this.#framed, {
       maxFrameBytes: init.maxFrameBytes,
+      scheduler: init.scheduler,
       encode: items => this.#encode(items),
       onSent: items => { for (const i of items) if (!('cancels' in i)) i.sent = true }
     })
@@ -143,7 +147,7 @@ export class CommandConnection implements AsyncDisposable {
   }
 
   async close (): Promise<void> {
-    this.#outbox.flush()
+    this.#outbox.finish()
     this.#closeReason ??= new ClosedError(`the command stream to ${this.peer} was closed on this side`)
     await this.#framed.close()
   }

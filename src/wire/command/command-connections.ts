@@ -11,6 +11,7 @@ import { LogLimit } from '../stream/log-limit.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { UnreachableError } from '../stream/errors.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { ComponentLogger, Connection, Logger, PeerId, Stream } from '@libp2p/interface'
 import type { Dialer } from '../stream/dialer.js'
 
@@ -20,6 +21,8 @@ const IDLE_CHECK_MS = 500
 /** Options of the command service, for its client and its server. */
 export interface CommandOptions {
   clock?: Clock
+  /** Gives turns to bursts of requests, and to backlogs of frames. Without it, they are handled at once. */
+  scheduler?: Pick<Scheduler, 'serving'>
   /** Maximum size of a frame in either direction. Must be the same on all nodes. Default 8 MiB. */
   maxFrameBytes?: number
   /** Maximum number of requests in flight to one peer, and from one peer. Default 8,192. */
@@ -125,6 +128,7 @@ export class CommandConnections implements AsyncDisposable {
         maxFrameBytes: this.options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,
         maxInflight: this.options.maxInflight ?? 8_192,
         maxInflightBytes: this.options.maxInflightBytes ?? 64 * 1024 * 1024,
+        scheduler: this.options.scheduler,
         self: this.components.peerId.toString(),
         salt: (this.options.randomBytes ?? randomBytes)(SALT_BYTES),
         onDropped: (reason, text) => {

@@ -141,6 +141,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
       clock: this.options.clock ?? systemClock,
       maxFrameBytes: this.options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,
       partial: this.options.partial,
+      scheduler: this.options.scheduler,
       maxQueueBytes: maxInflightBytes,
       limit: this.#limitOf(peer, load),
       self: this.components.peerId.toString(),

@@ -12,9 +12,11 @@ import {
 import { FramedStream } from '../stream/framed-stream.js'
 import { withHint } from './hints.js'
 import { Outbox } from './outbox.js'
+import { RequestTurns } from './request-turns.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { Envelope, NamespaceKeys, SealRejection } from './command-opener.js'
 import type { BoxRefusal, CommandFrame, Failure, Request, Response, SealedCommands } from './pb/command.js'
 
@@ -37,6 +39,8 @@ export interface CommandStreamInit {
   readonly clock: Clock
   readonly maxFrameBytes: number
   readonly partial?: PartialFrames
+  /** Gives turns to bursts of requests, and to backlogs of responses. Without it, they are handled at once. */
+  readonly scheduler?: Pick<Scheduler, 'serving'> | undefined
   /** Maximum size of the responses that wait because the peer does not read them. See {@link SharedLimit} for its reserve. */
   readonly maxQueueBytes: number
   readonly limit: RequestLimit
@@ -65,16 +69,19 @@ export class CommandStream {
   readonly #framed: FramedStream
   readonly #outbox: Outbox<Item>
   readonly #unread: SharedLimit
+  readonly #turns: RequestTurns | undefined
   readonly #contexts = new Map<number, Context>()
   readonly #helloTimer: Timer
   #seal: CommandSeal | undefined
   #helloReceived = false
 
   constructor (stream: FrameSource, private readonly peer: string, private readonly init: CommandStreamInit) {
+    this.#turns = init.scheduler && new RequestTurns(init.scheduler, error => { this.#framed.abort(asError(error)) })
     this.#unread = new SharedLimit(init.maxQueueBytes)
     this.#outbox = new Outbox<Item>(() => this.#framed, {
       maxFrameBytes: init.maxFrameBytes,
       limit: this.#unread,
+      scheduler: init.scheduler,
       encode: items => this.#encode(items)
     })
     this.#helloTimer = init.clock.setTimer(HELLO_TIMEOUT_MS, () => {
@@ -97,7 +104,7 @@ export class CommandStream {
   }
 
   async close (): Promise<void> {
-    this.#outbox.flush()
+    this.#outbox.finish()
     await this.#framed.close()
   }
 
@@ -145,13 +152,12 @@ export class CommandStream {
       // A sealed request can only be cancelled by a sealed message of the same namespace.
       if (context?.envelope?.namespace === envelope?.namespace) context?.abort(new ClosedError('the caller cancelled the request'))
     }
-    for (const request of requests) this.#take(request, envelope)
+    for (const request of requests) this.#take(request, envelope, requests.length === 1)
   }
 
-  #take (request: Request, envelope: Envelope | undefined): void {
+  #take (request: Request, envelope: Envelope | undefined, isAlone: boolean): void {
     if (envelope === undefined && this.#refuseUnsealed(request)) return
     const size = requestBytes(request)
-    // The handler may fill in the namespace.
     const { namespace } = request
     const refused = this.#contexts.has(request.id)
       ? new BusyError(`request id ${request.id} is in use: wait for its response, or use another id`)
@@ -162,7 +168,16 @@ export class CommandStream {
     }
     const context = new Context(this.peer, envelope)
     this.#contexts.set(request.id, context)
-    this.init.handle(copyBytes(request), context).then(response => {
+    copyBytes(request)
+    if (isRenewal(request) || this.#turns?.mustWait(namespace, isAlone) !== true) this.#begin(request, context, size)
+    else this.#turns.add(namespace, () => { this.#begin(request, context, size) })
+  }
+
+  #begin (request: Request, context: Context, size: number): void {
+    // The handler may fill in the namespace.
+    const { namespace } = request
+    const { envelope } = context
+    this.init.handle(request, context).then(response => {
       this.#leave(request.id, context, size, namespace)
       this.#answer(request, response, envelope)
     }, err => {
@@ -297,7 +312,7 @@ class Context implements RequestContext {
  * Copies the request's bytes out of the socket's buffer. Otherwise a value in the log or store, or a request that waits for a long time,
  * would keep the whole frame in memory.
  */
-function copyBytes (request: Request): Request {
+function copyBytes (request: Request): void {
   const { get, publish } = request
   if (get !== undefined) get.key = get.key.slice()
   if (request.getMany !== undefined) request.getMany.keys = request.getMany.keys.map(key => key.slice())
@@ -313,5 +328,4 @@ function copyBytes (request: Request): Request {
     const { body, publicKey, signature } = request.join
     request.join = { body: body.slice(), publicKey: publicKey.slice(), signature: signature.slice() }
   }
-  return request
 }

@@ -4,11 +4,15 @@ import { FairQueue } from '../../base/load/fair-queue.js'
 import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { GATHERED_FRAME_BYTES } from '../stream/frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
+import { PacedSender } from '../stream/paced-sender.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { SharedLimit } from '../../base/load/shared-limit.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 
 export interface OutboxInit<T> {
   readonly maxFrameBytes: number
+  /** Gives a backlog its turns. Without it, all is sent at once. */
+  readonly scheduler?: Pick<Scheduler, 'serving'> | undefined
   /** Counts the queued bytes that are not urgent. */
   readonly limit?: SharedLimit
   /** Encodes the items of one frame. A large frame is freed when it has been sent. */
@@ -24,10 +28,16 @@ export interface OutboxInit<T> {
 export class Outbox<T> {
   readonly #urgent = new FairQueue<string, T>()
   readonly #others: FairQueue<string, T>
+  readonly #sender: PacedSender
   #ended = false
 
   constructor (private readonly framed: () => FramedStream | undefined, private readonly init: OutboxInit<T>) {
     this.#others = new FairQueue(init.limit)
+    this.#sender = new PacedSender({
+      sendableBytes: () => framed()?.writable === true ? this.bytes : 0,
+      nextBytes: () => this.#urgent.length > 0 ? 0 : this.#others.nextBytes,
+      sendFrame: maxBytes => this.#sendFrame(maxBytes)
+    }, init.scheduler)
   }
 
   /** Number of queued bytes. They wait until the end of the turn, or longer if the peer reads too slowly. */
@@ -49,23 +59,10 @@ export class Outbox<T> {
     this.#others.delete(namespace, item)
   }
 
-  readonly flush = (): void => {
-    const framed = this.framed()
-    while (this.bytes > 0 && framed?.writable === true) {
-      const items = this.#takeFrame()
-      let frame: Uint8Array
-      try {
-        frame = this.init.encode(items)
-      } catch (err) {
-        // An invalid item, which is a bug in its creator. Nothing here can tell which item it is, so close the stream with the error.
-        framed.abort(asError(err))
-        return
-      }
-      if (hasOwnBuffer(frame)) freeWhenEncrypted(frame)
-      if (!framed.send([frame])) return
-      this.init.onSent?.(items)
-    }
-  }
+  readonly flush = (): void => { this.#sender.flush() }
+
+  /** Sends all that the stream takes at once, before it closes. */
+  finish (): void { this.#sender.finish() }
 
   end (): void {
     this.#ended = true
@@ -73,8 +70,25 @@ export class Outbox<T> {
     this.#others.drain()
   }
 
-  #takeFrame (): T[] {
-    const maxBytes = Math.min(this.init.maxFrameBytes, GATHERED_FRAME_BYTES)
+  #sendFrame (maxBytes: number): boolean {
+    const framed = this.framed()
+    if (framed === undefined) return false
+    const items = this.#take(Math.min(maxBytes, this.init.maxFrameBytes, GATHERED_FRAME_BYTES))
+    let frame: Uint8Array
+    try {
+      frame = this.init.encode(items)
+    } catch (err) {
+      // An invalid item, which is a bug in its creator. Nothing here can tell which item it is, so close the stream with the error.
+      framed.abort(asError(err))
+      return false
+    }
+    if (hasOwnBuffer(frame)) freeWhenEncrypted(frame)
+    if (!framed.send([frame])) return false
+    this.init.onSent?.(items)
+    return true
+  }
+
+  #take (maxBytes: number): T[] {
     if (this.#urgent.length === 0) return this.#others.take(maxBytes, MAX_FRAME_ITEMS)
     // One frame costs less than two.
     if (this.bytes <= maxBytes && this.#urgent.length + this.#others.length <= MAX_FRAME_ITEMS) {

@@ -56,6 +56,8 @@ export class LaneQueue {
   }
 
   get bytes (): number { return this.#limit.total }
+  /** Size of the message whose turn it is. */
+  get nextBytes (): number { return this.#queue.nextBytes }
   get empty (): boolean { return this.#queue.length + this.#held.length === 0 }
 
   /** Queues a message. Returns false if it was dropped, because its group fills the queue or the message is too large for a frame. */
@@ -71,14 +73,14 @@ export class LaneQueue {
 
   /**
    * Removes the messages of the next frame and returns it encoded. Undefined if there is none. Without a `seal`, messages to be
-   * sealed stay in the queue.
+   * sealed stay in the queue. The first message may exceed `maxBytes`.
    */
-  takeFrame (seal?: LinkSeal): Uint8Array | undefined {
+  takeFrame (seal?: LinkSeal, maxBytes = Infinity): Uint8Array | undefined {
     if (seal !== undefined && this.#held.length > 0) for (const p of this.#drain()) this.#queue.push(p.clusterId, p, p.bytes)
     const packed = new FramePacker()
     while (packed.count === 0 && this.#queue.length > 0) {
       const sendable: Pending[] = []
-      for (const p of this.#queue.take(this.#gatheredBytes, Math.min(MAX_GROUP_MESSAGES, MAX_BATCHES))) {
+      for (const p of this.#queue.take(Math.min(maxBytes, this.#gatheredBytes), Math.min(MAX_GROUP_MESSAGES, MAX_BATCHES))) {
         if (p.group === undefined || seal !== undefined) sendable.push(p)
         else this.#held.push(p.clusterId, p, p.bytes)
       }

@@ -73,6 +73,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     const salt = (): Uint8Array => random(SALT_BYTES)
     this.#host = {
       clock,
+      scheduler: options.scheduler,
       random: options.random ?? Math.random,
       timings: {
         livenessMs,

@@ -1,5 +1,6 @@
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { ComponentLogger, Libp2pEvents, PeerId, PeerStore, TypedEventTarget } from '@libp2p/interface'
 import type { Registrar } from '@libp2p/interface-internal'
 import type { Dialer } from '../stream/dialer.js'
@@ -40,6 +41,8 @@ export interface LinkOptions {
   /** Also use relayed connections, which are limited in time and bytes. Default false. */
   runOnLimitedConnection?: boolean
   clock?: Clock
+  /** Gives turns to backlogs of log entries. Without it, they are sent at once. */
+  scheduler?: Pick<Scheduler, 'serving'>
   /** Returns a number in [0, 1), which varies the pauses between attempts. Default: `Math.random`. */
   random?: () => number
   /** Generates the salts of streams. Default: `randomBytes` of node:crypto. */

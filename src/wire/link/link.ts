@@ -8,6 +8,7 @@ import type { Lane } from './link-frames.js'
 import type { LinkCounters } from './link-stats.js'
 import type { GroupFrame } from './types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 
 export interface LinkTimings {
@@ -22,6 +23,7 @@ export interface LinkTimings {
 /** The part of the link manager that a {@link Link} uses. */
 export interface LinkHost {
   readonly clock: Clock
+  readonly scheduler?: Pick<Scheduler, 'serving'> | undefined
   readonly random: () => number
   readonly timings: LinkTimings
   readonly counters: LinkCounters
@@ -263,6 +265,8 @@ export class Link {
   #createLane (lane: Lane, maxQueueBytes: number): OutLane {
     const out: OutLane = new OutLane(lane, {
       clock: this.host.clock,
+      // Heartbeats and votes wait for no turn.
+      scheduler: lane === 'log' ? this.host.scheduler : undefined,
       counters: this.host.counters,
       maxQueueBytes,
       maxFrameBytes: this.host.maxFrameBytes,

@@ -3,6 +3,7 @@ import { FramedStream } from '../stream/framed-stream.js'
 import { MAJOR, MINOR, encodeHello, encodePing } from './link-frames.js'
 import { LaneQueue } from './lane-queue.js'
 import { LinkSeal } from './link-seal.js'
+import { PacedSender } from '../stream/paced-sender.js'
 import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
@@ -10,11 +11,14 @@ import type { GroupKeyRings } from './group-key-rings.js'
 import type { LinkCounters } from './link-stats.js'
 import type { Lane } from './link-frames.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { MemberId, Message } from '../../raft/types.js'
 import type { Connection, Stream } from '@libp2p/interface'
 
 export interface OutLaneInit {
   readonly clock: Clock
+  /** Gives a backlog its turns. Without it, all is sent at once. */
+  readonly scheduler?: Pick<Scheduler, 'serving'> | undefined
   readonly counters: LinkCounters
   readonly maxQueueBytes: number
   readonly maxFrameBytes: number
@@ -39,6 +43,7 @@ export type PushResult = 'queued' | 'full' | 'unsealable'
 /** One outgoing lane of a link: a stream on which only this node sends messages, and the queue of messages for it. */
 export class OutLane {
   readonly #queue: LaneQueue
+  readonly #sender: PacedSender
   #framed: FramedStream | undefined
   #via: Connection | undefined
   #lastSent = 0
@@ -48,6 +53,15 @@ export class OutLane {
 
   constructor (readonly lane: Lane, private readonly init: OutLaneInit) {
     this.#queue = new LaneQueue(init.maxQueueBytes, init.maxFrameBytes, init.groups, init.onUnencodable)
+    this.#sender = new PacedSender({
+      sendableBytes: () => this.#framed?.writable === true ? this.#queue.bytes : 0,
+      nextBytes: () => this.#queue.nextBytes,
+      sendFrame: maxBytes => {
+        const frame = this.#queue.takeFrame(this.#seal, maxBytes)
+        if (frame !== undefined) this.#write(frame)
+        return frame !== undefined
+      }
+    }, init.scheduler)
   }
 
   get attached (): boolean { return this.#framed !== undefined }
@@ -93,14 +107,8 @@ export class OutLane {
     return this.#queue.push(clusterId, from, to, message, fingerprint) ? 'queued' : 'full'
   }
 
-  /** Sends everything that is queued, unless the stream's buffer is full. Then the stream's `drain` event calls this again. */
-  flush (): void {
-    while (!this.#queue.empty && this.#framed?.writable === true) {
-      const frame = this.#queue.takeFrame(this.#seal)
-      if (frame === undefined) return
-      this.#write(frame)
-    }
-  }
+  /** Sends what is queued, unless the stream's buffer is full. Then the stream's `drain` event calls this again. */
+  flush (): void { this.#sender.flush() }
 
   /**
    * Sends a ping if nothing else was sent for `idleMs`. Does nothing if the stream's buffer is full, because the ping
@@ -118,7 +126,7 @@ export class OutLane {
   }
 
   async close (): Promise<void> {
-    this.flush()
+    this.#sender.finish()
     const framed = this.#framed
     this.#forget()
     await framed?.close()

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
+import { Scheduler } from '../../../src/base/async/scheduler.js'
 import { BusyError } from '../../../src/errors.js'
 import { CommandConnection } from '../../../src/wire/command/command-connection.js'
 import { CommandStream } from '../../../src/wire/command/command-stream.js'
@@ -31,9 +32,11 @@ function drain (stream: FakeStream): void {
 }
 
 /** Serves a stream whose peer does not read yet. Responses for {@link BUSY} are large. */
-async function serve (init: Partial<CommandStreamInit> = {}): Promise<{ stream: FakeStream, ask: (bodies: RequestBody[]) => Promise<void> }> {
+async function serve (
+  init: Partial<CommandStreamInit> = {}
+): Promise<{ stream: FakeStream, served: CommandStream, ask: (bodies: RequestBody[]) => Promise<void> }> {
   const stream = new FakeStream()
-  new CommandStream(stream.asStream, PEER, {
+  const served = new CommandStream(stream.asStream, PEER, {
     ...ends,
     clock: systemClock,
     maxQueueBytes: 8.5 * MIB,
@@ -57,7 +60,7 @@ async function serve (init: Partial<CommandStreamInit> = {}): Promise<{ stream: 
     stream.deliver(joinFrames([encodeFrame(CommandFrame.codec(), { requests, responses: [], cancels: [] })]))
     await setImmediate()
   }
-  return { stream, ask }
+  return { stream, served, ask }
 }
 
 const outcomesOf = (stream: FakeStream): Array<[number, string]> =>
@@ -109,5 +112,59 @@ describe('the responses on a command stream', () => {
     const { stream, ask } = await serve()
     await ask(times(17, put(BUSY)))
     expect(stream.abortedWith).toBeInstanceOf(BusyError)
+  })
+})
+
+describe('a command stream with a scheduler', () => {
+  /** Returns a scheduler whose time passes only with the work that the test reports, and whose rounds the test begins. */
+  function scheduled (workMs: () => number): { scheduler: Scheduler, nextRound: () => Promise<void>, rounds: Array<() => void> } {
+    const rounds: Array<() => void> = []
+    const scheduler = new Scheduler({ now: workMs, setImmediate: fire => { rounds.push(fire); return { cancel: () => {} } } })
+    const nextRound = async (): Promise<void> => {
+      for (const fire of rounds.splice(0)) fire()
+      await setImmediate()
+    }
+    return { scheduler, nextRound, rounds }
+  }
+
+  it('sends a backlog over several rounds, a small response at once, and the rest when it closes', async () => {
+    const { scheduler, nextRound } = scheduled((): number => 2 * stream.frames.filter(({ length }) => length > MIB).length)
+    const { stream, ask, served } = await serve({ scheduler, maxQueueBytes: 64 * MIB })
+    for (let i = 0; i < 8; i++) await ask([get(BUSY)])
+    drain(stream)
+    expect(outcomesOf(stream).map(([id]) => id)).toEqual([1, 2])
+    await ask([get(QUIET)])
+    expect(outcomesOf(stream).map(([id]) => id)).toEqual([1, 2, 9])
+    await nextRound()
+    expect(outcomesOf(stream).map(([id]) => id)).toEqual([1, 2, 9, 3, 4])
+    await served.close()
+    expect(outcomesOf(stream)).toHaveLength(9)
+  })
+
+  it('begins a burst of requests over several rounds and in order, and lets those of another namespace pass', async () => {
+    const begun: number[] = []
+    const { scheduler, nextRound, rounds } = scheduled(() => begun.length / 8)
+    const { ask } = await serve({ scheduler, handle: async ({ id }) => { begun.push(id); return {} } })
+    await ask([...times(500, put(BUSY)), put(QUIET)])
+    await ask([put(BUSY)])
+    await ask([put('/raft/alone')])
+    await ask(times(2, { namespace: BUSY, forwarded: false, timeoutMs: 1, keepAlive: { leases: [1] } }))
+    expect(begun.slice(24)).toEqual([503, 504, 505])
+    await nextRound()
+    expect(begun).toContain(501)
+    while (rounds.length > 0) {
+      const before = begun.length
+      await nextRound()
+      expect(begun.length - before).toBeLessThanOrEqual(24)
+    }
+    expect(begun.filter(id => id <= 500 || id === 502)).toEqual([...times(500, 0).map((_, i) => i + 1), 502])
+  })
+
+  it('serves a single small request without a round', async () => {
+    const { scheduler, rounds } = scheduled(() => 0)
+    const { stream, ask } = await serve({ scheduler })
+    drain(stream)
+    await ask([get(QUIET)])
+    expect([outcomesOf(stream), rounds]).toEqual([[[1, 'served']], []])
   })
 })

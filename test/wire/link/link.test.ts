@@ -5,7 +5,10 @@ import { GroupKeyRings } from '../../../src/wire/link/group-key-rings.js'
 import { Link } from '../../../src/wire/link/link.js'
 import { linkCounters } from '../../../src/wire/link/link-stats.js'
 import { usableConnections } from '../../../src/wire/stream/dialer.js'
+import { from, to } from '../arbitraries.js'
+import { FakeStream } from '../../fuzz/fake-stream.js'
 import { ManualClock, settle } from '../../node/support/manual-clock.js'
+import type { Message } from '../../../src/raft/types.js'
 import type { LinkHost } from '../../../src/wire/link/link.js'
 import type { FramedStream } from '../../../src/wire/stream/framed-stream.js'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -185,4 +188,28 @@ describe('a link with relayed connections', () => {
     await settle()
     expect([test.downs.length, test.link.up, test.first.status]).toEqual([1, true, 'open'])
   })
+})
+
+it('a link sends large appends in turns of the scheduler, and small ones and heartbeats at once', async () => {
+  const [control, log] = [new FakeStream(), new FakeStream()]
+  const unopened = [control, log]
+  const connection = { newStream: async () => unopened.shift()?.asStream } as unknown as Connection
+  const steps: Array<() => void> = []
+  const scheduler = { serving: () => ({ isOver: true, turn: async () => {}, run: (step: () => void) => { steps.push(step) } }) }
+  const { link } = held(new ManualClock(), connection, { scheduler })
+  await settle()
+  const send = (clusterId: Uint8Array, messages: Message[]): void => { link.send({ clusterId, from, to, messages }) }
+  const append = (bytes: number): Message => ({
+    type: 'append', from, to, term: 1, prevIndex: 0, prevTerm: 0, commit: 0,
+    entries: [{ index: 1, term: 1, kind: 'command', time: 0, data: new Uint8Array(bytes) }]
+  })
+  const sentKilobytes = (): number[] => log.frames.slice(1).map(({ length }) => Math.floor(length / 1_000))
+  const [busy, quiet] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)]
+  send(busy, [append(200_000), append(201_000), append(202_000), { type: 'heartbeat', from, to, term: 1, commit: 0, read: 0 }])
+  send(quiet, [append(1_000)])
+  expect([sentKilobytes(), control.frames.length, steps.length]).toEqual([[1], 2, 1])
+  steps.shift()?.()
+  expect([sentKilobytes(), steps.length]).toEqual([[1, 200], 1])
+  await link.close()
+  expect(sentKilobytes()).toEqual([1, 200, 201, 202])
 })
