@@ -3,6 +3,7 @@ import { free, markFreeable, isWorthFreeing } from '../base/memory/free.js'
 import { allocateShared, asPlainBytes } from '../base/bytes.js'
 import { isBytes } from '../base/realms.js'
 import { hasFields } from './known-object.js'
+import { countRead } from './read-turns.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
 import { onEncrypted } from './spent-frames.js'
 import type { MessageStream } from './shortcuts.js'
@@ -82,13 +83,18 @@ export function addNoiseShortcuts (connection: unknown, noise: unknown): boolean
     } catch (error) {
       noise.abort(error as Error)
     }
+    if (hasSocket(connection)) countRead(connection, byteLength)
     return byteLength
   })
 }
 
+function hasSocket (connection: object): connection is { readonly socket: Socket } {
+  return 'socket' in connection && connection.socket instanceof Socket
+}
+
 /** A socket reads into a new buffer each time. Other transports may still use theirs. */
 function isOnlyReaderOfSocket (connection: object): boolean {
-  return 'socket' in connection && connection.socket instanceof Socket && connection.socket.listenerCount('data') === 1
+  return hasSocket(connection) && connection.socket.listenerCount('data') === 1
 }
 
 /** Decrypts what a connection receives. Incomplete messages stay in noise's own decoder, because noise may get the next data itself. */
