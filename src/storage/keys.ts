@@ -1,4 +1,4 @@
-import { concat, prefixEnd, prefixRange } from '../base/bytes.js'
+import { byteString, concat, prefixEnd, prefixRange } from '../base/bytes.js'
 import { u32, u64 } from '../base/codec.js'
 import type { ByteRange } from '../base/bytes.js'
 
@@ -64,6 +64,22 @@ export function isOfLog (key: Uint8Array): boolean {
 function hasAt (key: Uint8Array, at: number, name: Uint8Array): boolean {
   for (let i = 0; i < name.length; i++) if (key[at + i] !== name[i]) return false
   return true
+}
+
+/** The groups that some keys belong to. A key of no group is its own owner. So keys with different owners are different. */
+export class KeyOwners {
+  readonly #names = new Set<string>()
+  /** The prefix of the last group, because a batch has many keys of one group in a row. */
+  #last: Uint8Array | undefined
+
+  add (key: Uint8Array): void {
+    if (this.#last !== undefined && hasAt(key, 0, this.#last)) return
+    const end = key.indexOf(0) + 1
+    if (end > 0) this.#last = new Uint8Array(key.subarray(0, end))
+    this.#names.add(byteString(end > 0 ? key.subarray(0, end) : key))
+  }
+
+  overlaps (other: KeyOwners): boolean { return [...this.#names].some(name => other.#names.has(name)) }
 }
 
 /** Returns whether a range may have keys of logs. */

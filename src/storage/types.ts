@@ -64,8 +64,9 @@ export interface StoreSnapshot {
 }
 
 /**
- * An ordered store: LevelDB on a node, a simulated one in tests. Batches are atomic, and land in the order of the calls. If a write or sync
- * fails, `failure` is set for ever, and every later call throws StorePoisonedError. Only after the loss of the directory do reads go on.
+ * An ordered store: LevelDB on a node, a simulated one in tests. Batches are atomic, and those of one group land in the order of the calls.
+ * If a write or sync fails, `failure` is set for ever, and every later call throws StorePoisonedError. Only after the loss of the directory
+ * do reads go on.
  */
 export interface OrderedStore {
   /** The store may free values that are marked with `markFreeable`. */

@@ -42,8 +42,8 @@ const SPLIT_BATCH = nodeKey('split-batch')
  * A batch with operations for both is written to LevelDB first, together with the journal's part. If the process dies before the journal
  * has that part, the next start writes it. So such a batch is atomic, too.
  *
- * Batches for the journal land in the order of the calls, and so do those for LevelDB. But a batch for one may overtake an earlier batch
- * for the other. If the second depends on the first, wait for the first.
+ * Batches for the journal land in the order of the calls, and so do those of one group for LevelDB. But a batch for one may overtake an
+ * earlier batch for the other. If the second depends on the first, wait for the first.
  */
 export class JournaledStore implements OrderedStore {
   readonly #listeners: Array<(error: Error) => void> = []
@@ -318,7 +318,7 @@ export class JournaledStore implements OrderedStore {
       this.#erasing = { life, callers: this.#toErase.splice(0) }
     }
     if (!await this.journal.erase(this.#erasing.life)) return
-    await this.level.batch([this.#splitBatch([NO_CHANGE], this.journal.lastRecord)], { sync: true })
+    await this.level.urgentBatch([this.#splitBatch([NO_CHANGE], this.journal.lastRecord)])
     for (const { resolve } of this.#erasing.callers) resolve()
     this.#erasing = undefined
   }
@@ -333,7 +333,7 @@ export class JournaledStore implements OrderedStore {
     const level = batches.flatMap(({ level }) => level)
     if (level.length > 0 && parts.length > 0) level.push(this.#splitBatch(parts, this.journal.lastRecord + 1))
     if (level.length > 0) {
-      const landed = this.level.batch(level, { sync: true })
+      const landed = this.level.urgentBatch(level)
       this.#handedOver = batches.length
       await landed
     }
@@ -357,7 +357,8 @@ export class JournaledStore implements OrderedStore {
   #witnessNewestFile (): void {
     const { lastRecord, newestFileFrom } = this.journal
     if (this.#witnessed > newestFileFrom || lastRecord <= newestFileFrom) return
-    this.level.batch([this.#splitBatch([NO_CHANGE], lastRecord)], { sync: true }).catch((error: Error) => { this.#fail(error) })
+    // Urgent, because the next split batch cannot pass it.
+    this.level.urgentBatch([this.#splitBatch([NO_CHANGE], lastRecord)]).catch((error: Error) => { this.#fail(error) })
   }
 
   #fail (error: Error): void {

@@ -1,3 +1,4 @@
+import { KeyOwners } from '../keys.js'
 import type { StoreOp } from '../types.js'
 import type { Level } from 'level'
 
@@ -37,6 +38,7 @@ export class LevelBatchPool {
 
 /** Operations that LevelDB writes atomically. They are copied when they are added. */
 export class LevelBatch {
+  readonly owners = new KeyOwners()
   #bytes = 0
 
   constructor (private readonly pool: LevelBatchPool, private readonly native: NativeBatch) {}
@@ -46,11 +48,13 @@ export class LevelBatch {
 
   put (key: Uint8Array, value: Uint8Array): void {
     this.native._put(key, value)
+    this.owners.add(key)
     this.#bytes += key.length + value.length
   }
 
   del (key: Uint8Array): void {
     this.native._del(key)
+    this.owners.add(key)
     this.#bytes += key.length
   }
 

@@ -126,6 +126,26 @@ export class LevelOrderedStore implements OrderedStore {
     }
   }
 
+  /**
+   * Writes and syncs a batch that the logs of all groups wait for. It passes the waiting writes of other groups, which may have many
+   * megabytes.
+   */
+  urgentBatch (ops: readonly StoreOp[]): Promise<void> {
+    try {
+      this.#assertUsable()
+      checkOps(ops)
+      this.#preloads.changed(ops)
+      const chain = this.#batches.take()
+      chain.add(ops)
+      // The first one is being written, and the keys of one with `fill` are not known yet.
+      const mustPrecede = ({ fill, chain: { owners } }: Gathered): boolean => fill !== undefined || chain.owners.overlaps(owners)
+      const last = this.#queue.findLastIndex((other, at) => at === 0 || mustPrecede(other))
+      return this.#submit(this.#push(chain, undefined, last + 1), true)
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
+  }
+
   async largeBatch (ops: Iterable<StoreOp>, { sync, pause }: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
     this.#assertUsable()
     const chain = this.#largeBatches.take()
@@ -391,12 +411,12 @@ export class LevelOrderedStore implements OrderedStore {
     return last?.isOpen === true ? last : this.#push()
   }
 
-  #push (chain = this.#batches.take(), fill?: (chain: LevelBatch) => void): Gathered {
+  #push (chain = this.#batches.take(), fill?: (chain: LevelBatch) => void, at = this.#queue.length): Gathered {
     const { promise: done, resolve, reject } = defer()
     const gathered: Gathered = {
       chain, isOpen: false, sync: false, done, resolve, reject, ...(fill !== undefined ? { fill: () => { fill(chain) } } : {})
     }
-    this.#queue.push(gathered)
+    this.#queue.splice(at, 0, gathered)
     return gathered
   }
 

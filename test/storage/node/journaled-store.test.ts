@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { markFreeable } from '../../../src/base/memory/free.js'
 import { StoreCorruptError } from '../../../src/errors.js'
 import { FILE_HEADER, JournalFile } from '../../../src/storage/node/journal/journal-file.js'
+import { LevelBatch } from '../../../src/storage/node/level-batch.js'
 import { KeyLayout } from '../../../src/storage/keys.js'
 import { byteString } from '../../../src/base/bytes.js'
 import { orderedStoreSuite } from '../ordered-store.suite.js'
@@ -25,6 +26,32 @@ const journalFiles = async (path: string): Promise<string[]> => (await filesOf(p
 orderedStoreSuite('JournaledStore', async () => await open(await temporaryDirectory()))
 
 describe('JournaledStore', () => {
+  it('lets a batch that logs wait for pass the large writes of other groups, but not those of its own', async () => {
+    const store = await open(await temporaryDirectory())
+    const [, b, c] = groups
+    const large = new Uint8Array(4 << 20)
+    const landed: string[] = []
+    const write = async (name: string, ops: StoreOp[]): Promise<void> => {
+      await store.batch(ops, { sync: true })
+      landed.push(name)
+    }
+    const flush = async (name: string, key: Uint8Array): Promise<void> => { await write(name, [{ type: 'put', key, value: large }]) }
+    const sizes: number[] = []
+    const levelWrite = Reflect.get(LevelBatch.prototype, 'write')
+    using spy = vi.spyOn(LevelBatch.prototype, 'write').mockImplementation(async function (this: LevelBatch, options) {
+      sizes.push(this.bytes)
+      await levelWrite.call(this, options)
+    })
+    await Promise.all([
+      flush('running', b.checkpoint), flush('own', a.checkpoint), flush('other', b.checkpoint), flush('other', c.checkpoint),
+      write('install', [put(a.checkpoint, 'installed'), put(a.hardState, 'vote')])
+    ])
+    expect(spy).toHaveBeenCalledTimes(5)
+    expect(sizes.map(size => size > large.length)).toEqual([true, true, false, true, true])
+    expect(landed.slice(0, 2)).toEqual(['running', 'own'])
+    expect(text(store.getNow(a.checkpoint) as Uint8Array)).toBe('installed')
+  })
+
   it('does not open unless the records that it found are on the disk', async () => {
     const path = await temporaryDirectory()
     const store = await open(path)
