@@ -67,7 +67,8 @@ export async function neighboursReport (results: readonly NeighboursResult[]): P
   )
   const outages = results.flatMap(({ name, bystander: { outage }, twin }) => outage === undefined
     ? []
-    : `${name}: the nodes start in ${pair(outage.startMs, twin?.outage?.startMs)} ms, and serve the bystander ${pair(outage.joinMs, twin?.outage?.joinMs)} ms later.`)
+    : `${name}: the nodes start in ${pair(outage.startMs, twin?.outage?.startMs)} ms, and serve the bystander ` +
+      `${pair(outage.joinMs, twin?.outage?.joinMs)} ms later. It opened after ${outage.openedBefore} neighbours.`)
   const faults = results.flatMap(result => faultsOf(result).map(fault => `${result.name}: ${fault}`))
   const profiles = await Promise.all(results.filter(result => result.profiles.length > 0).map(async ({ name, profiles: paths }) =>
     `CPU profiles of ${name}: ${paths.map(path => relative(process.cwd(), path)).join(', ')}. The first node was ${await summarise(paths[0])}`))

@@ -15,7 +15,7 @@ const PARTS: ReadonlyArray<readonly [part: string, files: RegExp]> = [
 ]
 
 /** These load the whole machine on purpose, or judge how long a bystander waits. */
-const ALONE = /(^|\/)(overload\/|kubernetes\/|membership\/starved-formation|api\/memory\.)/
+const ALONE = /(^|\/)(overload\/|neighbours\/|kubernetes\/|membership\/starved-formation|api\/memory\.)/
 
 /** The longest files start first, so that none of them runs by itself at the end. */
 const EARLY = /^mesh\/(old-mesh|foundings)|^runtimes\/|^upgrade/

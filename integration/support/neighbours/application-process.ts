@@ -55,12 +55,15 @@ const methods = {
   },
   stop: async () => { await app.node.stop() },
 
+  /** Resolves with the number of neighbours whose `join` has resolved before the bystander's. */
   openBystander: async () => {
     const { index, bootstrap, keys: [encryptionKey] } = app.settings
     handle = index === CLIENT
       ? app.node.client(NAMESPACE, { encryptionKey, peers: bootstrap })
       : await app.node.join(NAMESPACE, { encryptionKey, bootstrap: THREE_FOUNDERS })
+    const ahead = Object.keys(app.clusters).length
     if ('waitForLeader' in handle) await handle.waitForLeader()
+    return ahead
   },
   /** Resolves when the bystander has its lock and its job, and its cron job has run. */
   startBystander: async (name: string) => {
@@ -98,6 +101,7 @@ const methods = {
     }
   },
   endWatch: async () => await endWatch(),
+  takeLeadership: async () => { await app.lead(handle as Cluster) },
   term: async () => (handle as Cluster).stats().term,
 
   /** Resolves with the work of all floods so far. */

@@ -57,6 +57,13 @@ export class Application {
     }))
   }
 
+  /** Makes this node the leader, always by a handover, because the balancer then leaves the group alone for ten minutes. */
+  async lead (cluster: Cluster): Promise<void> {
+    await cluster.ready()
+    if (cluster.isLeader()) await cluster.transferLeadership()
+    await cluster.transferLeadership(this.node.peerId)
+  }
+
   async pool (): Promise<Pool> {
     if (this.#pool !== undefined) return this.#pool
     this.#pool = await this.node.pool('/raft/pool', { encryptionKey: this.ring, optional: true, directory: { bootstrap: THREE_FOUNDERS } })

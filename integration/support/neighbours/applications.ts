@@ -62,8 +62,9 @@ export class Applications implements AsyncDisposable {
     }))
   }
 
-  async openBystander (): Promise<void> {
-    await Promise.all(this.processes.map(async each => { await each.call('openBystander', undefined) }))
+  /** Resolves with the highest number of neighbours that a node has opened before the bystander. */
+  async openBystander (): Promise<number> {
+    return Math.max(...await Promise.all(this.processes.map(async each => await each.call('openBystander', undefined))))
   }
 
   /** Starts a bystander on the first member and one on the client. The returned function ends them, and has their reports in that order. */
@@ -72,6 +73,9 @@ export class Applications implements AsyncDisposable {
     await Promise.all(hosts.map(async host => { await host.call('startBystander', `bystander-${this.#bystanders++}`) }))
     return async () => await Promise.all(hosts.map(async host => await host.call('endBystander', undefined)))
   }
+
+  /** Makes the first member the bystander's leader. Each later term is a loss, and no move of the balancer. */
+  async chooseLeader (): Promise<void> { await this.processes[0].call('takeLeadership', undefined) }
 
   /** Returns the highest term of the bystander's group. */
   async term (): Promise<number> { return Math.max(...await Promise.all(this.members.map(async member => await member.call('term', undefined)))) }

@@ -22,12 +22,14 @@ export interface Service {
   readonly harm: readonly string[]
 }
 
-/** The two parts of a restart, in ms. */
+/** The course of a restart. Times are in ms. */
 export interface Outage {
   /** Until all nodes run. */
   readonly startMs: number
   /** From then until both bystanders have a lock and a cron run. */
   readonly joinMs: number
+  /** Number of neighbours that a node has opened before the bystander. */
+  readonly openedBefore: number
 }
 
 export interface Observation {
@@ -56,15 +58,24 @@ const CRON_SLACK_MS = 3_000
 
 /** Runs rows one after the other. Each gets new applications, but they share the twin. */
 export class Matrix implements AsyncDisposable {
-  readonly #twin: Applications | undefined
+  #twin: Applications | undefined
 
-  constructor (private readonly setting: Setting & { readonly twin: boolean }) {
-    this.#twin = setting.twin ? new Applications('twin', setting) : undefined
-  }
+  constructor (private readonly setting: Setting & { readonly twin: boolean }) {}
 
   /** @param profiles - files for the CPU profiles of the three nodes */
   async run (row: string, size: number, profiles: readonly string[] = []): Promise<RowResult> {
     await using own = new Applications('application', this.setting)
+    if (this.setting.twin) this.#twin ??= new Applications('twin', this.setting)
+    try {
+      return await this.#measure(own, row, size, profiles)
+    } catch (error) {
+      // The twin may be in the middle of a restart.
+      await this[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  async #measure (own: Applications, row: string, size: number, profiles: readonly string[]): Promise<RowResult> {
     const groups = this.#twin === undefined ? [own] : [own, this.#twin]
     const runSteps = async (phase: 'prepare' | 'event'): Promise<Work[]> => {
       let work: Work[] = []
@@ -83,6 +94,7 @@ export class Matrix implements AsyncDisposable {
       await group.openBystander()
     }))
     await runSteps('prepare')
+    await Promise.all(groups.map(async group => { await group.chooseLeader() }))
     let ends = await Promise.all(groups.map(async group => await group.startBystanders()))
 
     let event: ReturnType<typeof runEvent> | undefined
@@ -99,9 +111,10 @@ export class Matrix implements AsyncDisposable {
           event = runEvent(startedAt)
           event.catch(() => {})
         }
-        await group.openBystander()
+        const openedBefore = await group.openBystander()
         const end = await group.startBystanders()
-        outages[i] = { startMs: startedAt - stoppedAt, joinMs: Date.now() - startedAt }
+        outages[i] = { startMs: startedAt - stoppedAt, joinMs: Date.now() - startedAt, openedBefore }
+        await group.chooseLeader()
         return end
       }))
     } else {
@@ -124,7 +137,10 @@ export class Matrix implements AsyncDisposable {
     return { row, size, eventMs, ...totalOf(work), bystander, twin, newTerms: term - firstTerm, ...summaryOf(members) }
   }
 
-  async [Symbol.asyncDispose] (): Promise<void> { await this.#twin?.[Symbol.asyncDispose]() }
+  async [Symbol.asyncDispose] (): Promise<void> {
+    await this.#twin?.[Symbol.asyncDispose]()
+    this.#twin = undefined
+  }
 }
 
 /** Returns a sentence for each promise to the bystander that was broken. Without a twin, only counts are judged. */

@@ -55,7 +55,11 @@ async function until (isDone: () => Promise<boolean> | boolean): Promise<void> {
   while (!await isDone()) await pause(100)
 }
 
-const one = (options?: JoinOptions): Step => members(async app => { await app.join(1, options) })
+/** Founds one neighbour. It gets the same leader as the bystander, so that both share the most. */
+const one = (options?: () => JoinOptions): Step => members(async app => {
+  await app.join(1, options?.())
+  if (app.settings.index === 0) await app.lead(app.clusters[0])
+})
 const many = members(async (app, size) => { await app.join(size) })
 const filled = [one(), first(async (app, size) => { await fill(app.handle, size) })]
 const smallRows = [one(), first(async app => await app.handle.batch(sets(MOST)))]
@@ -136,6 +140,20 @@ export const ROWS: Readonly<Record<string, Row>> = {
     prepare: [many],
     event: [first(async app => await Promise.all(app.clusters.map(async cluster => { await cluster.transferLeadership() })))]
   },
+  leaving: {
+    title: 'a member leaves N',
+    sizes: [100, 1_000],
+    prepare: [many],
+    event: [on([2], async app => await Promise.all(app.clusters.map(async cluster => { await cluster.leave() })))]
+  },
+  merges: {
+    title: 'N are founded twice, and merge',
+    sizes: [20, 100],
+    event: [on([0, 1], async (app, size) => {
+      await app.join(size, { bootstrap: { mode: 'force' }, onSplit: 'last-writer' })
+      await until(() => app.clusters.every(cluster => cluster.members().length === 2))
+    })]
+  },
 
   scans: { title: 'N scans of 10,000 rows at a time', sizes: [16, 16], prepare: smallRows, event: [first(scans)] },
   'push-many': {
@@ -185,7 +203,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
     event: [first(async (app, size) => {
       await using server = await app.node.serveHttp({ port: 0 })
       await app.flood(size, async () => {
-        const response = await fetch(`${server.url}/v1/kv?ns=${namespaceOf(0)}&prefix=k/&limit=${PAGE}`)
+        const response = await fetch(`${server.url}/v1/kv?ns=${namespaceOf(0)}&prefix=k/&limit=${PAGE}&values=true`)
         await response.arrayBuffer()
         if (!response.ok) throw Object.assign(new Error(), { name: `status ${response.status}` })
       })
@@ -195,7 +213,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
     title: 'N commands at a time for a state machine of your own',
     sizes: [1_000, 10_000],
     kind: 'createNode',
-    prepare: [members(async app => { await app.join(1, { machine: counter() }) })],
+    prepare: [one(() => ({ machine: counter() }))],
     event: [first(flood(async handle => await handle.apply(new Uint8Array(64))))]
   },
 
@@ -303,7 +321,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   snapshots: {
     title: 'writes to N keys, with a snapshot after every 100 entries',
     sizes: [30_000, 300_000],
-    prepare: [one({ snapshots: { threshold: 100, trailing: 10 } }), filled[1]],
+    prepare: [one(() => ({ snapshots: { threshold: 100, trailing: 10 } })), filled[1]],
     event: [first(async app => await smallWrites(app, 16))]
   },
   'new-member': {
