@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { systemClock } from '../base/async/clock.js'
+import { STEP_MS } from '../base/async/scheduler.js'
 import { machineVersionOf } from '../base/machine-version.js'
 import { decodeConfiguration } from '../raft/configuration.js'
 import { copyOf } from '../base/bytes.js'
@@ -17,6 +18,9 @@ import type { Command, HostedMachine, PreparedRestore, StateMachine } from './ty
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 
 const EMPTY = new Uint8Array(0)
+
+/** Smallest page for a slow machine. Each call of `apply` may have a cost of its own, which smaller pages would multiply. */
+const MIN_PAGE_ENTRIES = 8
 
 const FIRST_PIECE = {
   method: 'snapshot', missing: 'yielded its first piece', firstMs: 5_000,
@@ -68,6 +72,7 @@ export class MachineAdapter implements HostedMachine {
   #isWhole = true
   readonly #limits: Readonly<Record<'firstPiece' | 'laterPiece' | 'digest', CallLimit>>
   #hasWarnedOfResult = false
+  #pageEntries = Infinity
 
   constructor (machine: StateMachine, private readonly init: MachineAdapterInit = {}) {
     this.#machine = init.calls?.machine ?? machine
@@ -81,6 +86,12 @@ export class MachineAdapter implements HostedMachine {
 
   /** Resolves when the present call of the machine has ended. */
   get settled (): Promise<unknown> { return this.#busy }
+
+  /**
+   * As many entries as the last synchronous `apply` has done in one step of the scheduler. A machine with durable state gets whole pages,
+   * because it may sync its disk in each call.
+   */
+  get pageEntries (): number { return this.#pageEntries }
 
   get appliedIndex (): number { return this.#applied }
 
@@ -111,7 +122,13 @@ export class MachineAdapter implements HostedMachine {
       else if (kind === 'config') this.#version = machineVersionOf(decodeConfiguration(data))
     }
     this.#isWhole = false
+    const { clock } = this.init
+    const isTimed = clock !== undefined && commands.length >= MIN_PAGE_ENTRIES && this.#machine.appliedIndex === undefined
+    const startedAt = isTimed ? clock.now() : 0
     const results = commands.length > 0 ? this.#machine.apply(commands) : []
+    if (isTimed && !isPromise(results)) {
+      this.#pageEntries = Math.max(MIN_PAGE_ENTRIES, Math.floor(commands.length * STEP_MS / (clock.now() - startedAt)))
+    }
     if (!isPromise(results)) return this.#finish(entries, commands, results)
     const done = Promise.resolve(results).then(answers => this.#finish(entries, commands, answers))
     // This copy is only for waiting. The caller of `apply` gets the error.

@@ -1,3 +1,4 @@
+import type { Share } from '../base/async/scheduler.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 import type { KvChange, KvRow, QuotaRecord } from './kv/commands/kv-types.js'
 import type { StoreOp, TallyValue } from '../storage/types.js'
@@ -116,6 +117,8 @@ export interface HostedMachine {
    * entries.
    */
   apply: (entries: readonly Entry[]) => Uint8Array[] | Promise<Uint8Array[]>
+  /** Maximum number of entries for the next `apply`, if the machine cannot pause by itself. */
+  readonly pageEntries?: number
   /** Last index that is applied in memory. */
   readonly appliedIndex: number
   /** Last index that the state has after a restart. The log is never compacted beyond it. */
@@ -218,8 +221,8 @@ export interface KvState {
   leaseClaim: (lease: number) => string | undefined
   /** Returns the number of leases that count for a client. */
   leasesOf: (owner: string) => number
-  /** Returns keys that are attached to the lease, at most `limit`. */
-  leaseKeys: (lease: number, limit: number) => Promise<Uint8Array[]>
+  /** Returns keys that are attached to the lease, at most `limit`. Without `share`, it waits for no turn. */
+  leaseKeys: (lease: number, limit: number, share?: Share) => Promise<Uint8Array[]>
   /** Registers an observer. Returns a function that removes it. */
   observe: (observer: KvObserver) => () => void
   /**

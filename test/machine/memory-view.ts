@@ -4,6 +4,7 @@ import { encodeKvCommand, runEncoded } from '../../src/machine/kv/definitions/kv
 import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
 import { QUOTA_KEY } from '../../src/machine/kv/rules/quota-record.js'
 import { byteString } from '../../src/base/bytes.js'
+import type { Steps } from '../../src/base/async/steps.js'
 import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv/commands/kv-types.js'
 
 interface Range { readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number }
@@ -63,10 +64,10 @@ export class MemoryView implements View {
 
   deleteRecord (table: RecordTable, key: Uint8Array): void { this.#set(table, key, undefined) }
 
-  attempt (run: () => KvResult): KvResult {
+  * attempt (steps: Steps<KvResult>): Steps<KvResult> {
     const outer = { before: this.#before, compacted: this.#compactedBefore, writes: this.writes }
     this.begin()
-    const result = run()
+    const result = yield * steps
     if (!result.ok) {
       this.undo()
       this.writes = outer.writes

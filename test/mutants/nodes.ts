@@ -119,8 +119,22 @@ export const storage = [
       name: 'bundle-starts-again',
       bug: 'The first command of a bundle runs again when a later one has waited for the disk',
       find: 'if (thrown instanceof RangeNotLoaded) return thrown.request',
-      replace: 'if (thrown instanceof RangeNotLoaded) {\n          if (results.length > 0) this.#runCommand(run, commands[0], time)\n          return thrown.request\n        }',
+      replace: 'if (thrown instanceof RangeNotLoaded) {\nif (results.length > 0) advanceSteps(this.#commandSteps(run, commands[0], time), UNLIMITED_SHARE)\nreturn thrown.request\n}',
       caughtBy: 'test/machine/members.test.ts'
+    },
+    {
+      name: 'result-depends-on-a-pause',
+      bug: 'A large command keeps only the rows that it has written before a pause, so members that pause elsewhere differ',
+      find: 'if (advanceSteps(this.#staged.rest, share).done !== true) return false',
+      replace: 'advanceSteps(this.#staged.rest, share)',
+      caughtBy: 'test/machine/kv/random-pauses.test.ts'
+    },
+    {
+      name: 'read-sees-half-a-command',
+      bug: 'A read during a pause misses the rows of a large command that have not reached the buffer yet',
+      find: 'this.#staged?.cells.get(name) ?? this.#buffer.cell(name, key)',
+      replace: 'this.#buffer.cell(name, key)',
+      caughtBy: 'test/machine/kv/random-pauses.test.ts'
     }
   ]),
   ...inFile('src/storage/group/record-log.ts', [

@@ -213,8 +213,8 @@ export const recipes = [
     {
       name: 'session-runs-again',
       bug: 'A session ignores its stored results and runs a repeated write again',
-      find: 'const answer = known ?? run(command)',
-      replace: 'const answer = run(command)',
+      find: 'const answer = known ?? (yield * run(command))',
+      replace: 'const answer = yield * run(command)',
       caughtBy: 'nodes',
       seeds: 200
     }

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { UNLIMITED_SHARE } from '../../src/base/async/scheduler.js'
 import { UnavailableError } from '../../src/errors.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
 import { LocalKv } from '../../src/kv-service/local/local-kv.js'
@@ -88,6 +89,7 @@ describe('a stale read', () => {
 
   it('becomes linearizable when it moves to another member', async () => {
     const queries = new MemberQueries({
+      share: UNLIMITED_SHARE,
       node: { clock: new ManualClock() },
       kv: { readable: async () => { throw new CutOffError('no leader') } },
       callLeader: async ({ action }: LeaderCall<unknown>) => action
@@ -122,6 +124,7 @@ describe('a membership that ends', () => {
     }
     const feed = { wait: () => ({ end: () => {} }), page }
     const queries = new MemberQueries({
+      share: UNLIMITED_SHARE,
       member, node: { clock: new ManualClock() }, kv: { readable: async () => ({ feed }) }, checkRoute: () => {}
     } as unknown as MemberQueriesInit)
     const query = { type: 'changes', span: { from: key }, position: { revision: 1, skip: 0 }, waitMs: 0, maxBytes: 0 } as const

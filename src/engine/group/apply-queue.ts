@@ -124,7 +124,7 @@ export class ApplyQueue {
     const joins = this.#offset === 0 && this.#batches.length > 1 && this.#bytes < SMALL_PAGE_BYTES
     if (joins) this.#batches.push(this.#batches.drain().flat())
     const batch = this.#batches.first as readonly Entry[]
-    const most = Math.min(this.#offset + PAGE, batch.length)
+    const most = Math.min(this.#offset + Math.min(PAGE, this.#machine.pageEntries ?? PAGE), batch.length)
     // A page ends with a mark, so that the state of exactly that index can be looked at.
     let end = this.#offset + 1
     while (end < most && !isMark(batch[end - 1])) end++

@@ -5,6 +5,7 @@ import { longestWaiting } from '../../protocol/backlog-order.js'
 import { listNames } from '../../recipes/shared/list-names.js'
 import { QueueActivity, queueChanges } from './queue-activity.js'
 import { ifNotable, readBacklog, unattendedFor } from './queue-backlog.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { QueueChange } from './queue-activity.js'
 import type { Backlog } from './queue-backlog.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -16,8 +17,6 @@ import type { QueueWaits } from '../../recipes/shared/context.js'
 
 /** Maximum number of queues of a namespace that the monitor keeps in memory. */
 export const MAX_MONITORED = 1_000
-/** After this many queues, a reading lets other work run, because each of their rows may be read from the disk. */
-const READ_STEP = 32
 
 /** The state of a queue, and what its consumers have done while this member leads. */
 export interface QueueReading extends Pick<Backlog, 'items' | 'isPaused'>, Pick<QueueActivity, 'outcomes' | 'waiting' | 'handling'> {
@@ -55,8 +54,8 @@ export class QueueMonitor {
   #hasItemTimes = false
 
   constructor (
-    private readonly state: Pick<KvState, 'rowNow' | 'rows' | 'observe'>, private readonly clock: Pick<Clock, 'wall' | 'setImmediate'>,
-    private readonly commandSet: () => number
+    private readonly state: Pick<KvState, 'rowNow' | 'rows' | 'observe'>, private readonly clock: Pick<Clock, 'wall'>,
+    private readonly commandSet: () => number, private readonly share: Share
   ) {
     this.#knownSince = this.#startedAt = clock.wall()
     this.close = state.observe({
@@ -92,9 +91,8 @@ export class QueueMonitor {
     const backlogs = this.#backlogs
     if (this.#mustList) await this.#list(changed)
     const readings: QueueReading[] = []
-    let stale = 0
     for (const [name, known] of [...backlogs]) {
-      if (known === undefined && ++stale % READ_STEP === 0) await new Promise<void>(resolve => { this.clock.setImmediate(resolve) })
+      if (known === undefined && this.share.isOver) await this.share.turn()
       const backlog = known ?? await readBacklog(this.state, name, this.#startedAt)
       if (!changed.has(name)) backlogs.set(name, backlog)
       readings.push(this.#view(name, backlog))

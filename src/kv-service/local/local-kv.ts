@@ -16,6 +16,7 @@ import { QuotaCounter } from '../leader/quota-counter.js'
 import { CRON_ROWS } from '../../machine/kv/commands/kv-types.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { TicketCounter } from './ticket-counter.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
 import type { ClockReading } from '../leader/member-clock.js'
 import type { WorkReading } from '../leader/work-reading.js'
@@ -34,6 +35,7 @@ const READERS_STAY_MS = 10_000
 export interface LocalKvInit extends FreshStateInit {
   readonly options: Pick<ResolvedJoinOptions, 'history' | 'fixedLimits' | 'machine' | 'timings'>
   readonly log: Log
+  readonly share: Share
   readonly makeScheduler: () => CronScheduler
   readonly exchangeClocks: ClockKeeperInit['exchange']
 }
@@ -164,7 +166,7 @@ export class LocalKv {
       open.locks = undefined
     }
     open.queues = leads
-      ? open.queues ?? new QueueMonitor(open.state, this.init.clock, () => commandSetOf(open.group.status().configuration))
+      ? open.queues ?? new QueueMonitor(open.state, this.init.clock, () => commandSetOf(open.group.status().configuration), this.init.share)
       : undefined
     open.time.update(term)
     if (leads) open.cron.start()

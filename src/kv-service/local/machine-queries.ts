@@ -5,6 +5,7 @@ import { copyOf } from '../../base/bytes.js'
 import { isBytes, isPromise } from '../../base/realms.js'
 import { typeOf } from '../../machine/machine-bytes.js'
 import { followAdmission, whenFresh } from './fresh-state.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { FreshStateInit, OpenState } from './fresh-state.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { Deadlines } from '../../base/async/signals.js'
@@ -15,6 +16,7 @@ import type { Answer, Query } from '../../protocol/queries.js'
 
 export interface MachineQueriesInit extends FreshStateInit {
   readonly deadlines: Deadlines
+  readonly share: Share
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'query'>
 }
 
@@ -32,13 +34,14 @@ export class MachineQueries {
   close (): void { this.#open = undefined }
 
   async ask (query: Query<'machine'>, options: RequestOptions): Promise<Answer<'machine'>> {
-    const { clock, deadlines, member, options: { limits } } = this.init
+    const { clock, deadlines, member, share, options: { limits } } = this.init
     const endsAt = clock.now() + options.timeoutMs
     const late = (): Error => new UnavailableError(`The state machine of ${member.namespace} on this node has not finished an apply() ` +
       'or a restore(), so it cannot answer a query: try again')
     checkQuerySize('The query', query.data, limits)
     const open = await whenFresh(this.init, () => this.#open, query, options, found => found)
     const { state } = open
+    if (share.isOver) await share.turn()
     for (let awaited; !state.isWhole && awaited !== state.settled;) {
       awaited = state.settled
       await bounded(awaited, { deadlines, ms: endsAt - clock.now(), signal: options.signal, late })

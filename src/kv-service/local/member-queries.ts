@@ -1,6 +1,7 @@
 import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { checkInteger } from '../../base/arguments.js'
 import { bounded } from '../../base/async/signals.js'
+import { mayPauseAt } from '../../base/async/steps.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { MAX_PAGE, PAGE } from '../../handle/kv-operations.js'
 import { LeaseRights } from '../../access/lease-rights.js'
@@ -68,8 +69,6 @@ type Serve<K extends QueryType> = (query: Query<K>, options: RequestOptions, sen
 const PAGE_BYTES = 1 << 20
 const MAX_LEASES_PAGE = 10_000
 const MAX_KEYS = 10_000
-/** Number of keys between two looks at the clock. */
-const READ_STEP = 16
 /** Longest wait of a query that another member answers, in ms. */
 const MAX_WAIT_ELSEWHERE_MS = 10_000
 /** Part of the caller's timeout that a query may wait for. The rest is for the way back. */
@@ -85,11 +84,14 @@ const LINEARIZABLE = { consistency: 'linearizable', maxAge: 0 } as const
 export class MemberQueries {
   readonly #serving: { readonly [K in QueryType]: Serve<K> } = {
     row: async (query, options, sender) => {
-      const { kv, age } = await this.init.kv.readable(query, options)
+      const readable = await this.init.kv.readable(query, options)
+      const { kv } = readable
+      const age = readable.age()
+      if (this.init.share.isOver) await this.#turn()
       sender?.check()
       // Read before the row, in the same turn: the row then includes everything up to this revision.
       const { revision } = kv
-      return { row: kv.rowNow(query.key), revision, age: age() }
+      return { row: kv.rowNow(query.key), revision, age }
     },
     rowsOf: async (query, options, sender) => {
       const { kv, age } = await this.init.kv.readable(query, options)
@@ -107,9 +109,11 @@ export class MemberQueries {
       const { span, keysOnly, reverse } = query
       const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
       return await this.#scanned(sender, async () => {
+        if (this.init.share.isOver) await this.#turn()
         // Read before the page, in the same turn: the page then includes everything up to this index.
         const { appliedIndex: index } = kv
         const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES })
+        this.#checkStillOpen(group)
         if (query.ttls !== true) return { ...page, index, age: age() }
         const rows = await this.#withTtls(page, readable)
         this.#checkStillOpen(group)
@@ -159,6 +163,7 @@ export class MemberQueries {
       const { kv } = await this.init.kv.readable(LINEARIZABLE, options)
       sender?.check()
       const limit = Math.max(1, Math.min(query.limit, MAX_LEASES_PAGE))
+      if (this.init.share.isOver) await this.#turn()
       return await this.#scanned(sender, async () => leasePage(kv.leases(), query.after, limit))
     },
     quota: async (query, options, sender) => {
@@ -260,15 +265,23 @@ export class MemberQueries {
     }, options)
   }
 
+  /** Waits for a turn during a read. A renewal must not call this, because it would wait behind a flood of its namespace. */
+  async #turn (): Promise<void> {
+    const { group } = this.init.member
+    await this.init.share.turn()
+    this.#checkStillOpen(group)
+  }
+
   /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
   async #rowsOf (keys: readonly Uint8Array[], kv: KvState): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
     const { share } = this.init
+    if (share.isOver) await this.#turn()
     // Read before the rows: they then include everything up to this revision.
     const { revision } = kv
     const rows: Array<KvRow | undefined> = []
     let bytes = 0
     for (const key of keys) {
-      if (rows.length % READ_STEP === 0 && share.isOver) await share.turn()
+      if (mayPauseAt(rows.length) && share.isOver) await this.#turn()
       const row = kv.rowNow(key)
       bytes += row?.value.byteLength ?? 0
       if (rows.length > 0 && bytes > PAGE_BYTES) break
@@ -283,7 +296,7 @@ export class MemberQueries {
     const view = { row: (key: Uint8Array) => kv.rowNow(key) }
     const rows: RowWithTtl[] = []
     for (const row of page.rows) {
-      if (rows.length % READ_STEP === 0 && share.isOver) await share.turn()
+      if (mayPauseAt(rows.length) && share.isOver) await this.#turn()
       const present = kv.revision === page.revision ? row : kv.rowNow(row.key)
       const due = present === undefined ? 0 : dueTimeOf(view, present)
       rows.push(due === undefined ? row : { ...row, ttl: ttlAt(due, clock.time()) })
@@ -313,7 +326,7 @@ export class MemberQueries {
     // Not an error, because clients and followers would retry that until their timeout.
     if (time === undefined || time.ttl === 0) return { ttl: 0, remaining: 0, keys: [] }
     const { kv } = await this.init.kv.readable(STALE, options)
-    const keys = await kv.leaseKeys(lease, MAX_KEYS)
+    const keys = await kv.leaseKeys(lease, MAX_KEYS, this.init.share)
     // Only the right to read its keys shows who holds a lease.
     const holder = keys.length === 0 ? undefined : holderName(kv.leaseOwner(lease), kv.leasePeer(lease))
     let bytes = 0
@@ -349,6 +362,7 @@ export class MemberQueries {
       checkRoute()
       const { kv, feed } = await this.init.kv.readable(STALE, options)
       const { group } = member
+      if (this.init.share.isOver) await this.#turn()
       this.#checkNotTakenOver()
       const left = endsAt - clock.now()
       // Begins before the page is read, so that no change falls between the two.

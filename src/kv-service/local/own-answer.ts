@@ -1,8 +1,10 @@
+import { mayPauseAt } from '../../base/async/steps.js'
 import { copyOf } from '../../base/bytes.js'
 import { copyOfRow } from '../../handle/kv-operations.js'
 import { copyResponseBytes } from '../../wire/index.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { Answer, QueryType } from '../../protocol/queries.js'
-import type { KvEvent } from '../../machine/kv/commands/kv-types.js'
+import type { KvEvent, KvRow } from '../../machine/kv/commands/kv-types.js'
 
 /** Has an entry for every query, so that a new query cannot be added without a decision about its bytes. */
 const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = {
@@ -30,6 +32,20 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
 
 /** Copies the bytes of an answer that this member still holds, because its own program may write into them. */
 export function ownAnswer<K extends QueryType> (type: K, answer: Answer<K>): Answer<K> { return COPIES[type](answer) }
+
+/** Like {@link ownAnswer}, in the turns of a share. */
+export async function ownLargeAnswer<K extends QueryType> (type: K, answer: Answer<K>, share: Share): Promise<Answer<K>> {
+  if (share.isOver) await share.turn()
+  if (type !== 'rows') return ownAnswer(type, answer)
+  const page = answer as Answer<'rows'>
+  const rows: KvRow[] = []
+  for (const row of page.rows) {
+    if (mayPauseAt(rows.length) && share.isOver) await share.turn()
+    rows.push(copyOfRow(row))
+  }
+  const copy: Answer<'rows'> = { ...page, rows }
+  return copy as Answer<K>
+}
 
 function copyOfEvent (event: KvEvent): KvEvent {
   return event.type === 'put' ? { type: 'put', row: copyOfRow(event.row) } : { type: 'delete', key: copyOf(event.key) }

@@ -1,9 +1,10 @@
 import { decodeBundle, isBundle } from './commands/bundle.js'
-import { KvCommandError } from './definitions/kv-command.js'
+import { isPlainWrite, KvCommandError } from './definitions/kv-command.js'
 import { LoadedRanges } from './rows/buffered-view.js'
+import type { Steps } from '../../base/async/steps.js'
 import type { KvChange } from './commands/kv-types.js'
 import type { LoggedCommand } from './history/kv-change.js'
-import type { Pause, RangeRequest } from './rows/buffered-view.js'
+import type { RangeRequest } from './rows/buffered-view.js'
 import type { Entry } from '../../raft/types.js'
 
 /** A run has taken its time, and must yield to other work. */
@@ -12,18 +13,33 @@ export const YIELD = Symbol('yield')
 /** The reason why the next command cannot run yet. */
 export type Wait = RangeRequest | typeof YIELD
 
+/** Bytes of puts and deletes between two looks at the clock. Each counts with {@link WRITE_OVERHEAD} more. */
+const UNCHECKED_BYTES = 16 * 1024
+const WRITE_OVERHEAD = 1024
+
 /** The progress of one call of `apply`. */
 export class ApplyRun {
   /** Results of the entries that are complete. */
   readonly results: Uint8Array[] = []
   readonly changes: KvChange[] = []
   readonly ranges = new LoadedRanges()
-  /** Where the next command goes on, if it has paused. */
-  pause: Pause | undefined
+  /** The rest of the running command. */
+  command: Steps<Uint8Array> | undefined
   open: OpenEntry | undefined
-  steps = 0
+  /** Size of the commands that have run since the last look at the clock. See {@link isLookDue}. */
+  #unchecked = 0
 
   constructor (readonly entries: readonly Entry[]) {}
+
+  /**
+   * Returns whether to look at the clock before a command. That would slow down small puts and deletes, so they share a look. The first
+   * command of a run gets none, so that a single call never waits.
+   */
+  isLookDue (command: Uint8Array): boolean {
+    const isDue = this.#unchecked >= UNCHECKED_BYTES
+    this.#unchecked = (isDue ? 0 : this.#unchecked) + (isPlainWrite(command) ? command.length + WRITE_OVERHEAD : UNCHECKED_BYTES)
+    return isDue
+  }
 
   /** Notes that a command of the open entry has written. `change` is undefined if it has written only leases or sessions. */
   noteChange (change: KvChange | undefined): void {

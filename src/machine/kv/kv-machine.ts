@@ -1,7 +1,8 @@
 import { pipe } from 'it-pipe'
 import { systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
-import { Scheduler } from '../../base/async/scheduler.js'
+import { Scheduler, UNLIMITED_SHARE } from '../../base/async/scheduler.js'
+import { advanceSteps, mayPauseAt } from '../../base/async/steps.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ClosedError, DiskFullError, StoreCorruptError } from '../../errors.js'
@@ -14,9 +15,8 @@ import { plainVault } from '../../storage/index.js'
 import { ApplyRun, openEntry, takePart, YIELD } from './apply-run.js'
 import { AppliedContext } from './commands/applied-change.js'
 import { encodeBundle } from './commands/bundle.js'
-import { decodeKvCommand, KvCommandError, runAndEncode } from './definitions/kv-command.js'
-import { encodeKvRefused } from './definitions/kv-result.js'
-import { BufferedView, Pause, RangeNotLoaded } from './rows/buffered-view.js'
+import { commandSteps } from './definitions/kv-command.js'
+import { BufferedView, RangeNotLoaded } from './rows/buffered-view.js'
 import { ChangeList } from './history/change-list.js'
 import { cellName, isDeleted } from './rows/overlay.js'
 import { History, selectChanges } from './history/history.js'
@@ -48,6 +48,7 @@ import { Tally } from './rows/tally.js'
 import { splitKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
 import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
+import type { Steps } from '../../base/async/steps.js'
 import type { Share } from '../../base/async/scheduler.js'
 import type { BaseState, RangeRequest } from './rows/buffered-view.js'
 import type { HistoryPart } from './store/read-history.js'
@@ -61,8 +62,8 @@ import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Region } from './rows/name-index.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
-import type { KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
-import type { Cell, NamedCell, TableSpan } from './rows/overlay.js'
+import type { KvRow, QuotaRecord } from './commands/kv-types.js'
+import type { Cell, NamedCell, Overlay, TableSpan } from './rows/overlay.js'
 import type {
   HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, RestoreChecks
 } from '../types.js'
@@ -76,12 +77,15 @@ const QUOTA_NAME = cellName('answer', QUOTA_KEY)
 const REFERRED_ENTRY_BYTES = 1024
 /** Maximum number of cells that a range reads one by one. Each may come from the disk, and nothing else runs meanwhile. */
 const MAX_CELLS_NOW = 128
-/** Number of commands between two looks at the clock. */
-const STEP = 16
+/** Number of cells from which on those of a command move into the buffer in steps. */
+const MANY_CELLS = 128
 /** Number of rows from which on the scrub at the start takes more than about a second. */
 const LARGE_ROWS = 50_000
 /** Longest wait for the deletion of the rows of a failed stream. It may delay a stop. */
 const CLEAN_UP_MS = 5_000
+
+/** The other tables are small, and the machine keeps parts of them in fields that are read at any time. */
+const mayBeStaged = ({ table }: Cell): boolean => table === 'row' || table === 'attached'
 
 /**
  * The built-in key-value machine.
@@ -133,6 +137,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #commandSet = COMMAND_SET
   /** The index of an entry of which some commands are applied, and others wait. */
   #incomplete: number | undefined
+  /** The cells of a large command that has taken effect, while they move into the buffer. Reads of single rows look here first. */
+  #staged: { readonly cells: ReadonlyMap<string, Cell>, readonly rest: Steps<void>, error?: Error } | undefined
   /** Resolves when the entries that are being applied are. */
   #applying: Promise<unknown> = Promise.resolve()
   /** The record of the quota. */
@@ -157,6 +163,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({
       clock: this.#clock,
+      share: this.#serving,
       budget: options.budgets?.pending,
       applied: () => this.#applied,
       isWithinEntry: () => this.#incomplete !== undefined,
@@ -166,6 +173,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         store, tables: this.#tables, meta: this.#meta, fingerprint: this.#fingerprint?.last,
         compactedChunks: this.#history.compactedChunks(), historyBatchBytes
       }),
+      cache: changes => this.#cacheWritten(changes),
       onLanded: write => { this.#landed(write) }
     }, options)
   }
@@ -250,8 +258,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   async #loadLeases (): Promise<void> {
     // There are no layers, because nothing is written before the machine is open.
-    for await (const { cell } of this.#tables.scan([], { table: 'lease', from: EMPTY })) {
-      if (cell.value !== undefined) this.#leases.add(leaseIdOf(cell.key), decodeLease(cell.value))
+    for await (const cells of this.#tables.scan([], { table: 'lease', from: EMPTY })) {
+      for (const { cell } of cells) if (cell.value !== undefined) this.#leases.add(leaseIdOf(cell.key), decodeLease(cell.value))
     }
   }
 
@@ -272,8 +280,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
    * Applies entries in order, synchronously if nothing must be waited for.
    *
    * If a command needs a range that is not in memory, the machine stops it and discards its changes. It loads the range and runs the
-   * command again. Commands are pure, so the second run has the same result. A long command also pauses now and then, so
-   * that heartbeats go out. Its changes take effect together, at its end.
+   * command again. Commands are pure, so the second run has the same result. A long command also pauses whenever the
+   * namespace's share of the time is over. Its changes take effect together, at its end.
    */
   apply (entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
     this.#assertUsable()
@@ -293,8 +301,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       else {
         const region = this.#names.missed(wait)
         if (region !== undefined) await this.#loadRegion(region)
-        run.ranges.add(wait, await this.#loadRange(wait))
+        run.ranges.add(wait, await this.#loadRange(wait, this.#serving))
       }
+      // After the loss of the directory, a backup can still save the state, but only with whole entries.
+      if (!(this.#failure instanceof DirectoryLostError)) this.#assertUsable()
       wait = this.#runUntilBlocked(run)
     }
   }
@@ -338,39 +348,69 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Runs the commands of an entry that have no result yet. Returns what the next one must wait for. */
   #runCommands (run: ApplyRun, { commands, results }: OpenEntry, time: number): Wait | undefined {
-    while (results.length < commands.length) {
-      if (++run.steps % STEP === 0 && this.#serving.isOver) return YIELD
+    while (this.#unstage(this.#serving)) {
+      if (results.length === commands.length) return undefined
+      const bytes = commands[results.length]
+      const isNew = run.command === undefined
+      run.command ??= this.#commandSteps(run, bytes, time)
+      if (isNew && run.isLookDue(bytes) && this.#serving.isOver) break
       try {
-        results.push(this.#runCommand(run, commands[results.length], time))
+        const step = advanceSteps(run.command, this.#serving)
+        if (step.done !== true) break
+        results.push(step.value)
       } catch (thrown) {
-        run.pause = thrown instanceof Pause ? thrown : undefined
-        if (thrown instanceof Pause) return YIELD
+        run.command = undefined
         if (thrown instanceof RangeNotLoaded) return thrown.request
         throw thrown
       }
+      run.command = undefined
       run.ranges.clear()
-      run.pause = undefined
     }
-    return undefined
+    return YIELD
   }
 
-  #runCommand (run: ApplyRun, bytes: Uint8Array, time: number): Uint8Array {
-    let command: KvCommand
-    try {
-      command = decodeKvCommand(bytes)
-    } catch (error) {
-      if (!(error instanceof KvCommandError)) throw error
-      return encodeKvRefused(error.reason)
-    }
+  * #commandSteps (run: ApplyRun, bytes: Uint8Array, time: number): Steps<Uint8Array> {
     const context = new AppliedContext(this.#revision + 1, time, this.#commandSet)
-    const view = new BufferedView(this, run.ranges, run.pause)
-    const result = runAndEncode(view, command, context)
-    const { cells, change, compacted, revision } = view.changed(context.revision)
-    for (const [name, cell] of cells) this.#setCell(name, cell, view.before(name, cell))
+    const view = new BufferedView(this, run.ranges)
+    const result = yield * commandSteps(view, bytes, context)
+    const { cells, change, compacted, revision } = yield * view.changed(context.revision)
+    // The command takes effect here, so nothing below may pause.
+    const isLarge = cells.size >= MANY_CELLS
+    for (const [name, cell] of cells) if (!isLarge || !mayBeStaged(cell)) this.#setCell(name, cell, view.before(name, cell))
+    if (isLarge) this.#staged = { cells, rest: this.#setStaged(cells, view) }
     this.#history.compacted = compacted
     this.#revision = revision
     if (cells.size > 0) run.noteChange(change)
     return result
+  }
+
+  * #setStaged (cells: ReadonlyMap<string, Cell>, view: BufferedView): Steps<void> {
+    let count = 0
+    for (const [name, cell] of cells) {
+      if (mayPauseAt(count++)) yield
+      if (mayBeStaged(cell)) this.#setCell(name, cell, view.before(name, cell))
+    }
+  }
+
+  /** Moves staged cells into the buffer while the share has time. Returns whether none is left. */
+  #unstage (share: Share): boolean {
+    if (this.#staged === undefined) return true
+    // Steps that have thrown count as done, but their other cells are lost.
+    if (this.#staged.error !== undefined) throw this.#staged.error
+    try {
+      if (advanceSteps(this.#staged.rest, share).done !== true) return false
+    } catch (error) {
+      this.#staged.error = error as Error
+      throw error
+    }
+    this.#staged = undefined
+    return true
+  }
+
+  /** The layers for a read of many cells. Staged cells move into them first, so that it sees no half of a command. */
+  get #layers (): Overlay[] {
+    this.#unstage(UNLIMITED_SHARE)
+    return this.#buffer.layers
   }
 
   #setCell (name: string, cell: Cell, before: Tallied | undefined): void {
@@ -454,7 +494,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Waits until no entry is applied in part. Resolves with false if one stays so, because a command has failed. */
   async #isWhole (): Promise<boolean> {
-    if (this.#incomplete !== undefined) await this.#applying
+    // The next `apply` may have begun and paused before this goes on.
+    for (let awaited; this.#incomplete !== undefined && awaited !== this.#applying;) await (awaited = this.#applying)
     return this.#incomplete === undefined
   }
 
@@ -463,12 +504,18 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
   }
 
+  #cacheWritten (changes: Overlay): Steps<void> {
+    return changes.visitMetadata((name, cell) => {
+      const { table, row } = cell
+      if (table === 'row') this.#rows.written(name, row)
+      if (!isDeleted(cell)) this.#bounds.stored(name, table)
+    })
+  }
+
   #landed ({ changes, meta, compactedChunks }: OverlayWrite): void {
     this.#generations.deleteUnclaimed()
     this.#history.forget(compactedChunks)
     this.#history.landed(changes.history.list(), meta.compacted)
-    changes.forEachRow((name, row) => { this.#rows.written(name, row) })
-    changes.forEachExisting((name, table) => { this.#bounds.stored(name, table) })
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
     if (this.hasQuota) this.#observers.resized()
@@ -513,7 +560,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   async #visitStored (span: TableSpan, visit: (cell: NamedCell) => boolean, onComplete: () => void): Promise<void> {
-    for await (const cell of this.#tables.scan([], span)) if (this.#closing.aborted || !visit(cell)) return
+    for await (const cells of this.#tables.scan([], { ...span, share: this.#serving })) {
+      if (this.#closing.aborted || !cells.every(visit)) return
+    }
     onComplete()
   }
 
@@ -556,7 +605,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   rowNow (key: Uint8Array): KvRow | undefined {
     const name = cellName('row', key)
-    const known = this.#buffer.cell(name, key) ?? this.#rows.whole(name, key)
+    const known = this.#pendingCell(name, key) ?? this.#rows.whole(name, key)
     if (known !== undefined) return known.row
     try {
       const row = this.cell(name, 'row', key)?.row
@@ -574,9 +623,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   changes (options: ChangesOptions): Promise<Changes> { return this.#reported(this.#readChanges(options)) }
 
-  async leaseKeys (lease: number, limit: number): Promise<Uint8Array[]> {
+  async leaseKeys (lease: number, limit: number, share = UNLIMITED_SHARE): Promise<Uint8Array[]> {
     const from = u64(lease)
-    const found = await this.#reported(this.#loadRange({ table: 'attached', from, to: prefixEnd(from), atLeast: limit }))
+    const found = await this.#reported(this.#loadRange({ table: 'attached', from, to: prefixEnd(from), atLeast: limit }, share))
     return found.slice(0, limit).map(({ cell }) => cell.key.slice(from.length))
   }
 
@@ -592,8 +641,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   observe (observer: KvObserver): () => void { return this.#observers.add(observer) }
 
+  #pendingCell (name: string, key: Uint8Array): Cell | undefined { return this.#staged?.cells.get(name) ?? this.#buffer.cell(name, key) }
+
   async #readRow (key: Uint8Array): Promise<KvRow | undefined> {
-    const pending = this.#buffer.cell(cellName('row', key), key)
+    const pending = this.#pendingCell(cellName('row', key), key)
     if (pending !== undefined) return pending.row
     const tables = this.#tables
     const at = tables.storeKey({ table: 'row', key })
@@ -614,8 +665,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     let found: HistoryPart
     try {
       found = from > history.stored
-        ? await readPendingChunks(tables, pendingChunks(this.#buffer.layers, from))
-        : await readStoredChunks(tables, from, history.stored + 1)
+        ? await readPendingChunks(tables, pendingChunks(this.#buffer.layers, from), this.#serving)
+        : await readStoredChunks(tables, from, history.stored + 1, this.#serving)
     } catch (error) {
       if (tables === this.#tables) throw error
       return await this.#readChanges(options)
@@ -629,16 +680,20 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return selectChanges(chunks.map(chunk => chunk.filter(({ revision }) => revision < end)), options, end)
   }
 
-  #loadRange (request: RangeRequest): Promise<NamedCell[]> { return readRange(this.#tables, this.#buffer.layers, request) }
+  async #loadRange (request: RangeRequest, share: Share): Promise<NamedCell[]> {
+    return await readRange(this.#tables, this.#layers, request, share)
+  }
 
   /** Only while a run waits for it, so that no command changes the region meanwhile. */
   async #loadRegion (region: Region): Promise<void> {
     const tables = this.#tables
-    const names = await readNames(tables, this.#buffer.layers, region, this.#names.room)
+    const names = await readNames(tables, this.#layers, region, this.#names.room, this.#serving)
     if (tables === this.#tables) this.#names.loaded(region, names)
   }
 
   async #page ({ limit, maxBytes, keysOnly, ...span }: RowsOptions): Promise<RowsPage> {
+    const share = this.#serving
+    while (!this.#unstage(share)) await share.turn()
     const revision = this.#revision
     if (limit < 1) return { rows: [], more: true, revision }
     const page = new PageBuilder(limit, maxBytes, keysOnly === true)
@@ -648,8 +703,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       for (const key of known) if (!page.add(this.#indexedCell('row', key))) break
       return page.finish(revision)
     }
-    for await (const cell of this.#tables.scan(this.#buffer.layers, { table: 'row', limit: limit + 1, ...span })) {
-      if (!page.add(cell)) break
+    for await (const cells of this.#tables.scan(this.#layers, { table: 'row', limit: limit + 1, ...span, share })) {
+      if (!cells.every(cell => page.add(cell))) break
     }
     return page.finish(revision)
   }
@@ -712,7 +767,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #view (): StateView & { readonly snapshot: StoreSnapshot } {
     // After the loss of the directory, the state can still be read for a backup.
     if (!(this.#failure instanceof DirectoryLostError) || this.#incomplete !== undefined || this.#closing.aborted) this.#assertUsable()
-    const layers = this.#buffer.layers
+    const layers = this.#layers
     return {
       tables: this.#tables,
       snapshot: this.#tables.snapshot(this.#history.compacted),

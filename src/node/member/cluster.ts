@@ -1,3 +1,4 @@
+import { isLargeAnswer } from '../../protocol/answer-size.js'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkMachineVersion, machineVersionOf } from '../../base/machine-version.js'
 import { forCaller, traceCalls, traceStream } from '../../base/caller-stack.js'
@@ -22,7 +23,7 @@ import { GatheredReads } from '../../handle/gathered-reads.js'
 import { GatheredWrites } from '../../handle/gathered-writes.js'
 import { AdminHandle } from '../../handle/admin-handle.js'
 import { PIPE_END } from '../../handle/pipe-end.js'
-import { ownAnswer } from '../../kv-service/local/own-answer.js'
+import { ownAnswer, ownLargeAnswer } from '../../kv-service/local/own-answer.js'
 import { readQuota, toSetQuota } from '../../handle/quota.js'
 import { openSession } from '../../handle/session.js'
 import { connectionsTo, emptyStats, relayedLinks, viewMembers, viewStats } from '../../protocol/group-view.js'
@@ -39,6 +40,7 @@ import { checkReady } from '../../api/ready-options.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { printAs } from '../../base/print-as.js'
 import { SIGNS, signsOf } from './change-signs.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -145,7 +147,9 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
-  makeScheduler (presence: NodePresence): CronScheduler { return new CronScheduler(this.recipes, presence) }
+  makeScheduler (presence: NodePresence): CronScheduler { return new CronScheduler(this.recipes, presence, this.#share) }
+
+  get #share (): Share { return this.host.node.scheduler.serving(this.namespace) }
 
   async apply (command: Uint8Array, options?: WriteOptions & ApplyOptions): Promise<Proposed> {
     warnOfIgnored(options, 'apply', ['signal', 'forward', 'needsVersion', 'timeoutMs'])
@@ -202,7 +206,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const timeoutMs = limits.timeoutMs + ('waitMs' in query ? query.waitMs : 0)
     try {
       const answer = await this.host.queries.ask(query, { ...limits, timeoutMs, elsewhere: true, failsIfBusy: options?.failsIfBusy })
-      return ownAnswer(query.type, answer)
+      return isLargeAnswer(query.type, answer) ? await ownLargeAnswer(query.type, answer, this.#share) : ownAnswer(query.type, answer)
     } catch (error) {
       // This node was removed while the query waited, or the query has found damage.
       const isOut = error instanceof NotMemberError || (this.#member.isGuest && damageIn(error) !== undefined)

@@ -163,9 +163,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
     })
     const readIndex: MemberOperations['readIndex'] = (lease, options) => this.operations.readIndex(lease, options)
-    this.machineQueries = options.query && new MachineQueries({ member, clock, options, readIndex, deadlines: node.deadlines })
+    const share = node.scheduler.serving(member.namespace)
+    this.machineQueries = options.query && new MachineQueries({ member, clock, options, readIndex, share, deadlines: node.deadlines })
     this.kv = new LocalKv({
-      member, clock, options, log, readIndex,
+      member, clock, options, log, readIndex, share,
       makeScheduler: () => this.cluster.makeScheduler(this.workers),
       exchangeClocks: async (peer, memberClocks) => {
         const response = await peers.request(peer, { memberClocks }, undefined, CLOCKS_MS)

@@ -6,7 +6,8 @@ import { isIdle, plan } from './plan.js'
 import { aheadBy } from './rewind.js'
 import { encodeRecord, jobKey, parseKey, progressKey, ROOT, runKey, workerKey } from './rows.js'
 import { logFailure } from '../../base/log.js'
-import { nextTurn } from '../../base/async/clock.js'
+import { UNLIMITED_SHARE } from '../../base/async/scheduler.js'
+import { mayPauseAt } from '../../base/async/steps.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { JobReading, JobState } from './job-states.js'
 import type { JobView, Plan } from './plan.js'
@@ -19,8 +20,6 @@ import type { RecipeContext } from '../shared/context.js'
 const MAX_DELAY_MS = 10_000
 const RETRY_MS = 200
 const RESTART_MS = 1_000
-/** Number of jobs to check before other work of the process gets its turn. */
-const JOBS_PER_TURN = 50
 
 /** Tells a scheduler which nodes that run workers are connected. */
 export interface NodePresence {
@@ -57,7 +56,10 @@ export class CronScheduler {
   #running: AbortController | undefined
   #ended: Promise<void> = Promise.resolve()
 
-  constructor (private readonly context: RecipeContext, private readonly presence: NodePresence = { isPresent: () => true }) {}
+  constructor (
+    private readonly context: RecipeContext, private readonly presence: NodePresence = { isPresent: () => true },
+    private readonly share = UNLIMITED_SHARE
+  ) {}
 
   /** Number of jobs whose ticks are decided up to a time in the future. 0 while the scheduler does not run. */
   get jobsAhead (): number {
@@ -177,7 +179,7 @@ export class CronScheduler {
   /** Makes a step for each of the jobs. At the start, these are all jobs, so other work of the process gets its turn in between. */
   async #stepAll (entries: readonly JobState[], signal: AbortSignal): Promise<void> {
     for (const [i, state] of entries.entries()) {
-      if (i > 0 && i % JOBS_PER_TURN === 0) await nextTurn(this.context.clock)
+      if (mayPauseAt(i) && this.share.isOver) await this.share.turn()
       this.#step(state, signal)
     }
   }

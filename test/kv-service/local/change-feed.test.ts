@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
+import { UNLIMITED_SHARE } from '../../../src/base/async/scheduler.js'
 import { BusyError, CompactedError, NoLeaderError, NotAuthorizedError } from '../../../src/errors.js'
 import { ChangeFeed } from '../../../src/kv-service/local/change-feed.js'
 import { Deadlines } from '../../../src/base/async/signals.js'
@@ -99,6 +100,7 @@ describe('a poll', () => {
     polls = new PollLimit(2)
     member = { namespace: '/raft/t', leader: {}, group: {} }
     queries = new MemberQueries({
+      share: UNLIMITED_SHARE,
       member,
       node: { clock, polls, deadlines: new Deadlines(clock) },
       kv: { readable: async () => ({ kv: history, feed, age: () => 0 }) },

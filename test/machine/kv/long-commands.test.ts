@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { systemClock } from '../../../src/base/async/clock.js'
 import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { QueueOperations } from '../../../src/machine/kv/rules/queue.js'
@@ -19,7 +20,10 @@ const show = (event: KvEvent): string => event.type === 'put' ? `${text(event.ro
 const fewIds = [0, 1, 2].map((i): KvCommand => ({ type: 'queue-configure', queue: `q${i}`, dedupe: 50 }))
 
 async function open (): Promise<KvMachine> {
-  const machine = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t' })
+  let now = 0
+  // Every few looks at the clock use up a step.
+  const clock = { ...systemClock, now: () => now += 0.25 }
+  const machine = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t', clock })
   await machine.open()
   return machine
 }

@@ -1,3 +1,4 @@
+import { UNLIMITED_SHARE } from '../../../src/base/async/scheduler.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { QueueMonitor } from '../../../src/kv-service/leader/queue-monitor.js'
 import { inSpan } from '../../../src/machine/kv/history/history.js'
@@ -53,7 +54,7 @@ export class SimGroup {
     this.tickets = new TicketCounter(this.state)
   }
 
-  private monitor (): QueueMonitor { return new QueueMonitor(this.state, this.clock, () => COMMAND_SET) }
+  private monitor (): QueueMonitor { return new QueueMonitor(this.state, this.clock, () => COMMAND_SET, UNLIMITED_SHARE) }
 
   private get state (): Pick<KvState, 'rowNow' | 'rows' | 'observe'> {
     return {

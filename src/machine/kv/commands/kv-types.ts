@@ -1,3 +1,4 @@
+import type { Steps } from '../../../base/async/steps.js'
 import type { ItemTable } from './queue-codec.js'
 import type { DeadRules, StoredKeep, StoredLimits, StoredSettings } from './queue-options.js'
 
@@ -387,7 +388,8 @@ export type RecordTable = 'lease' | 'attached' | 'answer'
 
 /**
  * The state as one command sees and changes it. Nothing waits here: if a range is not in memory, the view throws. The machine then loads
- * the range, discards the command's changes, and runs it again. So the function of a command must be synchronous and pure.
+ * the range, discards the command's changes, and runs it again. So the function of a command must be pure. A long one
+ * returns {@link Steps}. No other command runs during its pauses, and nobody else sees its changes.
  */
 export interface View {
   row: (key: Uint8Array) => KvRow | undefined
@@ -411,12 +413,7 @@ export interface View {
   /**
    * Runs a part of a command, and undoes its changes if it is refused. So that part need not check everything before it changes anything.
    */
-  attempt: (run: () => KvResult) => KvResult
-  /**
-   * Runs the long part of a command, and lets other work run wherever it yields. The command starts again after each pause, and goes on
-   * with the steps of its first call. So it may have only one such part. Without this function, the steps run at once.
-   */
-  inSteps?: <T>(steps: Steps<T>) => T
+  attempt: (steps: Steps<KvResult>) => Steps<KvResult>
   /** Whether the namespace had a quota before this command. It needs no read. */
   readonly hasQuota: boolean
   /** Growth that counts as usage, but for which the quota does not refuse this command. Rules add to it. Undefined without a quota. */
@@ -451,6 +448,3 @@ export interface CommandContext {
   /** The group's command set at this position in the log. Default: the newest. */
   readonly commandSet?: number
 }
-
-/** Work that yields wherever it may pause. */
-export type Steps<T> = Generator<void, T, void>

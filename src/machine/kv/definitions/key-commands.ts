@@ -1,3 +1,4 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { hasPrefix } from '../../../base/bytes.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { PutCommand } from '../commands/applied-change.js'
@@ -7,12 +8,12 @@ import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, 
 import { runPut } from '../rules/expiry.js'
 import { adoptQueueId, adoptQueueSetting, adoptSequences } from '../rules/queue.js'
 import { hasTies } from '../rules/queue-link-rows.js'
-import { runSteps } from '../rules/steps.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
 import { deleteKey, written } from '../rules/write-row.js'
 import { factOf, noLeases, ONE_ITEM, readersByTag, readTagged } from './definition.js'
 import { operationOf, OPERATIONS } from './operations.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type { CommandContext, CommandOf, KvCommand, KvOp, KvResult, QueuePush, TxnCommand, TxnOp, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Load, Readers, Uses } from './definition.js'
 
@@ -67,7 +68,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
     uses: (uses, { ops }) => { uses.operations(ops, 'The batch') },
     write: (out, { ops }) => writeOps(out.byte(3), ops),
     read: { 3: input => ({ type: 'batch', ops: readOps(input, BATCH_READERS) }) },
-    run: (view, { ops }, context) => runSteps(view, batchSteps(view, ops, context))
+    run: (view, { ops }, context) => batchSteps(view, ops, context)
   },
   // Both branches count, because it is known only later which one runs.
   txn: {
@@ -81,7 +82,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
     },
     write: (out, txn) => writeTxn(out.byte(5), txn),
     read: { 5: readTxn },
-    run: (view, txn, context) => runSteps(view, txnSteps(view, txn, context, operationOf))
+    run: (view, txn, context) => txnSteps(view, txn, context, operationOf)
   },
   // It obeys no quota, because it must not lose the data of the other group.
   import: {
@@ -168,17 +169,23 @@ function readPush (input: Input): QueuePush {
   return push
 }
 
-function runImport (view: View, { txn, pushes, ids = [], sequences = [] }: CommandOf<'import'>, context: CommandContext): KvResult {
+function * runImport (view: View, command: CommandOf<'import'>, context: CommandContext): Steps<KvResult> {
+  const { txn, pushes, ids = [], sequences = [] } = command
   // The entry's time is the time of the import, not of the original writes. A later merge must not take the values for new ones.
-  const done = runSteps(view, txnSteps(view, txn, { ...context, time: undefined }, operationOf))
+  const done = yield * txnSteps(view, txn, { ...context, time: undefined }, operationOf)
   if (!done.ok) return done
   const holds = done.type === 'txn' && done.succeeded
   for (const op of holds ? txn.then : []) if (op.type === 'put') adoptQueueSetting(view, op.key, context)
-  for (const push of holds ? pushes : []) {
-    const pushed = QUEUE_COMMANDS['queue-push'].run(view, push, context)
+  for (const [i, push] of holds ? pushes.entries() : []) {
+    if (mayPauseAt(i)) yield
+    const pushing = QUEUE_COMMANDS['queue-push'].run(view, push, context)
+    const pushed = 'ok' in pushing ? pushing : yield * pushing
     if (!pushed.ok) return pushed
   }
-  for (const id of holds ? ids : []) adoptQueueId(view, id, context)
+  for (const [i, id] of holds ? ids.entries() : []) {
+    if (mayPauseAt(i)) yield
+    adoptQueueId(view, id, context)
+  }
   for (const used of holds ? sequences : []) adoptSequences(view, used, context)
   return { ok: true, type: 'counted', revision: context.revision, count: holds ? 1 : 0 }
 }

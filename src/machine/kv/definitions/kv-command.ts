@@ -1,3 +1,4 @@
+import { finishSteps } from '../../../base/async/steps.js'
 import { varintSize, writeVarint } from '../../../base/varint.js'
 import { allocateShared } from '../../../base/bytes.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
@@ -13,6 +14,7 @@ import { DELETE, KEY_COMMANDS, PUT, PUT_LEASED } from './key-commands.js'
 import { encodeKvRefused, encodeKvResult } from './kv-result.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
 import { advancesClock, UPKEEP_COMMANDS } from './upkeep-commands.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type { CommandContext, CommandOf, KvCommand, KvResult, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Load, Uses, WrapperDefinition } from './definition.js'
 
@@ -50,8 +52,8 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
       return out.byte(SESSION).number(lease).number(sequence).number(acknowledged).bytes(secret).raw(command)
     },
     read: { [SESSION]: readSession },
-    runInner: (view, session, context) => {
-      const answer = runSession(view, session, inner => runEncoded(view, inner, context))
+    * runInner (view, session, context) {
+      const answer = yield * runSession(view, session, inner => commandSteps(view, inner, context))
       return typeof answer === 'string' ? encodeKvRefused(answer) : answer
     }
   },
@@ -60,14 +62,14 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
     uses: uses => { uses.leader('grant leases for another peer', 'add the owner of a lease to a command: send the command without it') },
     write: (out, { owner, command }) => out.byte(OWNED).text(owner).raw(command),
     read: { [OWNED]: readOwned },
-    runInner: (view, { owner, command }, context) => runEncoded(view, command, { ...context, owner })
+    runInner: (view, { owner, command }, context) => commandSteps(view, command, { ...context, owner })
   },
   stamped: {
     ...AS_INNER, set: stamped => Math.max(NEEDED_SETS.kvCommands, neededSet(innerOf(stamped))),
     needsTime: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: advancesClock,
     write: (out, { stamp, command }) => out.byte(STAMPED).number(stamp.now).number(stamp.wall).number(stamp.term).raw(command),
     read: { [STAMPED]: readStamped },
-    runInner: (view, { stamp, command }, context) => runStamped(view, stamp, context, timed => runEncoded(view, command, timed))
+    runInner: (view, { stamp, command }, context) => runStamped(view, stamp, context, timed => commandSteps(view, command, timed))
   }
 }
 
@@ -156,32 +158,42 @@ export function decodeKvCommand (bytes: Uint8Array, maxItems?: number): KvComman
  *
  * Throws only what the view throws, and ProtocolVersionError at a `require` of a newer version. Invalid bytes are a refusal.
  */
-export function runEncoded (view: View, bytes: Uint8Array, context: CommandContext): Uint8Array {
+export function * commandSteps (view: View, bytes: Uint8Array, context: CommandContext): Steps<Uint8Array> {
+  let command: KvCommand
   try {
-    return runAndEncode(view, decodeKvCommand(bytes), context)
+    command = decodeKvCommand(bytes)
   } catch (error) {
     if (error instanceof KvCommandError) return encodeKvRefused(error.reason)
     throw error
   }
-}
-
-/** Like {@link runEncoded}, for a decoded command. */
-export function runAndEncode (view: View, command: KvCommand, context: CommandContext): Uint8Array {
   const definition = definitionOf(command)
-  if (definition.runInner !== undefined) return definition.runInner(view, command, context)
+  if (definition.runInner !== undefined) return yield * definition.runInner(view, command, context)
   const before = view.writes
-  const result = (view.hasQuota ? runWithQuota : runRule)(view, definition, command, context)
+  const running = (view.hasQuota ? runWithQuota : runRule)(view, definition, command, context)
+  const result = 'ok' in running ? running : yield * running
   return encodeKvResult(view.writes === before && result.ok ? { ...result, revision: view.revision } : result)
 }
 
-function runWithQuota (view: View, definition: CommandDefinition<KvCommand>, command: KvCommand, context: CommandContext): KvResult {
-  const { obeysQuota } = definition
-  const isLimited = typeof obeysQuota === 'function' ? obeysQuota(command, view) : obeysQuota
-  return runMetered(view, isLimited, context, metered => runRule(metered, definition, command, context))
+/** Like {@link commandSteps}, without pauses. */
+export function runEncoded (view: View, bytes: Uint8Array, context: CommandContext): Uint8Array {
+  return finishSteps(commandSteps(view, bytes, context))
 }
 
-function runRule (view: View, { checksFirst, run }: CommandDefinition<KvCommand>, command: KvCommand, context: CommandContext): KvResult {
-  return checksFirst === true ? run(view, command, context) : view.attempt(() => run(view, command, context))
+type Rule = CommandDefinition<KvCommand>
+
+function runWithQuota (view: View, rule: Rule, command: KvCommand, context: CommandContext): Steps<KvResult> {
+  const { obeysQuota } = rule
+  const isLimited = typeof obeysQuota === 'function' ? obeysQuota(command, view) : obeysQuota
+  return runMetered(view, isLimited, context, metered => runRule(metered, rule, command, context))
+}
+
+function runRule (view: View, rule: Rule, command: KvCommand, context: CommandContext): KvResult | Steps<KvResult> {
+  return rule.checksFirst === true ? rule.run(view, command, context) : view.attempt(ruleSteps(view, rule, command, context))
+}
+
+function * ruleSteps (view: View, { run }: Rule, command: KvCommand, context: CommandContext): Steps<KvResult> {
+  const running = run(view, command, context)
+  return 'ok' in running ? running : yield * running
 }
 
 function readSession (input: Input): CommandOf<'session'> {

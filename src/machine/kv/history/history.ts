@@ -9,8 +9,8 @@ import type { KeySpan } from '../../types.js'
 
 /** Bytes of the newest changes that are kept in memory while watches read the history. */
 const WINDOW_BYTES = 8 * 1024 * 1024
-/** Maximum number of changes that one call looks through for matching ones. */
-const MAX_SCANNED_CHANGES = 10_000
+/** Number of events after which one call looks at no further change. */
+const MAX_SCANNED_EVENTS = 10_000
 
 export interface ChangesOptions { readonly span: KeySpan, readonly from: number, readonly maxBytes: number }
 export interface Changes { readonly changes: KvChange[], readonly next: number }
@@ -173,7 +173,8 @@ export function selectChanges (lists: Iterable<readonly KvChange[]>, { span, fro
   for (const list of lists) {
     for (let i = firstIndexFrom(list, from); i < list.length; i++) {
       const change = list[i]
-      if (looked++ >= MAX_SCANNED_CHANGES) return { changes: found, next: change.revision }
+      if (looked >= MAX_SCANNED_EVENTS) return { changes: found, next: change.revision }
+      looked += change.events.length
       const events = change.events.filter(event => inSpan(event, span))
       if (events.length === 0) continue
       const matched = events.length === change.events.length ? change : { revision: change.revision, events }

@@ -1,7 +1,9 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { AppliedChange, DeleteEvent, PutEvent } from '../commands/applied-change.js'
 import { isDeleted, cellName } from './overlay.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type { Cell, NamedCell, TableSpan } from './overlay.js'
-import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, Steps, View } from '../commands/kv-types.js'
+import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, View } from '../commands/kv-types.js'
 
 /** A request for the cells of a span, in order: at least `atLeast` of them, or all there are. */
 export interface RangeRequest extends TableSpan { readonly atLeast: number, readonly withoutValues?: boolean }
@@ -9,11 +11,6 @@ export interface RangeRequest extends TableSpan { readonly atLeast: number, read
 /** Thrown by a view if a command needs a range that is not in memory. */
 export class RangeNotLoaded {
   constructor (readonly request: RangeRequest) {}
-}
-
-/** Thrown by a view if a command pauses. The next view of that command gets it, and goes on from there. */
-export class Pause {
-  constructor (readonly steps: Steps<unknown>, readonly view: BufferedView) {}
 }
 
 /** The ranges that were loaded for a command that is being run again. */
@@ -88,17 +85,15 @@ export class BufferedView implements View {
   #rewrites: Map<string, Rewrite> | undefined
   #rewriteCount = 0
   /** Cells of the state before the command that were read. A row may lack its key and value. */
-  #read = new Map<string, Cell | undefined>()
+  readonly #read = new Map<string, Cell | undefined>()
   #leases: number
-  readonly #pause: Pause | undefined
   /** The last key of a row and of a lease that the command has used, and their names. To make and hash a name costs more than a lookup. */
   #rowKey: Uint8Array | undefined
   #rowName = ''
   #leaseKey: Uint8Array | undefined
   #leaseName = ''
 
-  constructor (base: BaseState, ranges: LoadedRanges, pause?: Pause) {
-    this.#pause = pause
+  constructor (base: BaseState, ranges: LoadedRanges) {
     this.#base = base
     this.#ranges = ranges
     this.compacted = base.compacted
@@ -158,10 +153,10 @@ export class BufferedView implements View {
     this.#set({ table, key })
   }
 
-  attempt (run: () => KvResult): KvResult {
+  * attempt (steps: Steps<KvResult>): Steps<KvResult> {
     const before = { cells: new Map(this.#cells), leases: this.#leases, compacted: this.compacted, writes: this.writes }
     const rewrites = this.#rewrites === undefined ? undefined : new Map(this.#rewrites)
-    const result = run()
+    const result = yield * steps
     if (!result.ok) {
       this.#rewrites = rewrites
       this.#cells = before.cells
@@ -172,27 +167,13 @@ export class BufferedView implements View {
     return result
   }
 
-  inSteps<T> (fresh: Steps<T>): T {
-    // Commands are pure, so the view that the steps began with had the same changes as this one has now.
-    const { steps, view } = this.#pause ?? { steps: fresh, view: this }
-    const step = steps.next()
-    if (step.done !== true) throw new Pause(steps, view)
-    this.#cells = view.#cells
-    this.#rewrites = view.#rewrites
-    this.#rewriteCount = view.#rewriteCount
-    this.#read = view.#read
-    this.#leases = view.#leases
-    this.compacted = view.compacted
-    this.revision = view.revision
-    this.writes = view.writes
-    return step.value as T
-  }
-
   /** Returns the command's changes, in the order in which it last wrote each key. */
-  changed (revision: number): CommandEffects {
-    this.#moveRewritten()
+  * changed (revision: number): Steps<CommandEffects> {
+    if (this.#rewrites !== undefined) yield * this.#moveRewritten(this.#rewrites)
+    let count = 0
     const events = Array.of<KvEvent>()
     for (const [name, cell] of this.#cells) {
+      if (mayPauseAt(count++)) yield
       const { table, key, row } = cell
       // For every cell, so that `before` reads nothing from the store while the changes take effect.
       const before = this.before(name, cell)
@@ -249,13 +230,12 @@ export class BufferedView implements View {
   }
 
   /** Puts the cells into the order of their last writes. */
-  #moveRewritten (): void {
-    const rewrites = this.#rewrites
-    if (rewrites === undefined) return
+  * #moveRewritten (rewrites: ReadonlyMap<string, Rewrite>): Steps<void> {
     const moved = [...rewrites].sort(([, a], [, b]) => a.number - b.number)
     const cells = new Map<string, Cell>()
     let [seen, next] = [0, 0]
     for (const [name, cell] of this.#cells) {
+      if (mayPauseAt(seen)) yield
       if (!rewrites.has(name)) cells.set(name, cell)
       for (seen++; moved[next]?.[1].size === seen; next++) cells.set(moved[next][0], this.#cells.get(moved[next][0]) as Cell)
     }

@@ -1,9 +1,11 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { byteString, copyOf, fromByteString } from '../../../base/bytes.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { Arena } from '../../../base/memory/arena.js'
 import { HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { MAX_PACKED_VALUE, packRow, unpackMetadata, unpackRow } from './packed-row.js'
 import { SortedNames } from './sorted-names.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type { ChangeList } from '../history/change-list.js'
 import type { KvRow, RecordTable } from '../commands/kv-types.js'
 import type { KnownRow } from './row-cache.js'
@@ -33,7 +35,7 @@ const PREFIXES = { row: '', lease: '\u0100l', attached: '\u0100m', answer: '\u01
 /** Returns a cell's name. Names identify cells, and order those of a table by their keys. */
 export const cellName = (table: Cell['table'], key: Uint8Array): string => PREFIXES[table] + byteString(key)
 
-export const isDeleted = (cell: Cell): boolean => cell.row === undefined && cell.value === undefined
+export const isDeleted = (cell: Pick<Cell, 'row' | 'value'>): boolean => cell.row === undefined && cell.value === undefined
 
 /** Changes that are applied and not in the store yet: the newest cell of each key, and the history of changes. */
 export class Overlay {
@@ -85,19 +87,12 @@ export class Overlay {
     for (const [name, cell] of this.#cells) yield [name, typeof cell === 'number' ? this.#unpack(cell, fromByteString(name)) : cell]
   }
 
-  /** Calls `visit` with the metadata of each changed row, or with undefined if it was deleted. */
-  forEachRow (visit: (name: string, row: KvRow | undefined) => void): void {
+  /** Calls `visit` for each cell. A row may lack its key and value. Don't change the overlay before the steps end. */
+  * visitMetadata (visit: (name: string, cell: Pick<Cell, 'table' | 'row' | 'value'>) => void): Steps<void> {
+    let count = 0
     for (const [name, cell] of this.#cells) {
-      if (typeof cell === 'number') visit(name, unpackMetadata(this.#rows, cell))
-      else if (cell.table === 'row') visit(name, cell.row)
-    }
-  }
-
-  /** Calls `visit` for each cell that is not deleted. */
-  forEachExisting (visit: (name: string, table: Cell['table']) => void): void {
-    for (const [name, cell] of this.#cells) {
-      if (typeof cell === 'number') visit(name, 'row')
-      else if (!isDeleted(cell)) visit(name, cell.table)
+      if (mayPauseAt(count++)) yield
+      visit(name, typeof cell === 'number' ? { table: 'row', row: unpackMetadata(this.#rows, cell) } : cell)
     }
   }
 

@@ -2,6 +2,7 @@ import { concat, hasPrefix, prefixEnd } from '../../../base/bytes.js'
 import { readU64, u64 } from '../../../base/codec.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { deleteKey, putKey } from './write-row.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
 
 /**
@@ -123,11 +124,11 @@ export function schedule (view: View, entry: DueEntry, context: CommandContext):
 export function unschedule (view: View, entry: DueEntry): void { deleteKey(view, dueKey(entry)) }
 
 /** Runs a command with the time of its stamp, which never goes back behind the stored time. Stores it if the command changes something. */
-export function runStamped<T> (view: View, stamp: Stamp, context: CommandContext, run: (context: CommandContext) => T): T {
+export function * runStamped<T> (view: View, stamp: Stamp, context: CommandContext, run: (context: CommandContext) => Steps<T>): Steps<T> {
   const stored = decodeClock(view.row(NOW_KEY)?.value)
   const now = Math.max(stored.now, stamp.now)
   const before = view.writes
-  const result = run({ ...context, stamp: { ...stamp, now } })
+  const result = yield * run({ ...context, stamp: { ...stamp, now } })
   // Also for a new term alone: the other members must learn that this leader's clock may be behind their own estimates.
   if (view.writes > before && (now !== stored.now || stamp.term !== stored.term)) {
     putKey(view, { key: NOW_KEY, value: concat(u64(now), u64(stamp.term)) }, context)

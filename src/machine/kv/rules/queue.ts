@@ -1,3 +1,4 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { equalBytes, utf8Bytes } from '../../../base/bytes.js'
 import { u64 } from '../../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
@@ -18,6 +19,7 @@ import { refundRate } from './queue-take.js'
 import { encodeTimeline, readTimeline, saveTimeline } from './queue-timeline.js'
 import { raiseFloor } from './sequence-floor.js'
 import { deleteKey } from './write-row.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type {
   CommandContext, CommandOf, ItemResult, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, UsedSequences, View
 } from '../commands/kv-types.js'
@@ -344,13 +346,14 @@ export class Queue extends QueueState {
     return { ok: true, type: 'written', revision: this.context.revision }
   }
 
-  purge ({ table, from: asked, to }: CommandOf<'queue-purge'>): KvResult {
+  * purge ({ table, from: asked, to }: CommandOf<'queue-purge'>): Steps<KvResult> {
     const { head } = this.counters
     const first = this.extras.levels.reduce((first, level) => Math.min(first, level.head), head)
     const from = table === 'ready' ? Math.min(Math.max(asked, first), to) : asked
     const rows = from === to ? [] : scanItems(this, table, { from, to, limit: MAX_PURGED_ITEMS })
     let [count, next] = [0, from]
-    for (const { row, sequence = next, isItem } of rows) {
+    for (const [i, { row, sequence = next, isItem }] of rows.entries()) {
+      if (mayPauseAt(i)) yield
       next = Math.min(sequence + 1, to)
       if (!isItem) continue
       this.delete(table, sequence)

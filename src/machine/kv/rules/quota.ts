@@ -1,11 +1,12 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { byteString, hasPrefix, keyAfter, prefixEnd } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { CLOCK_ROWS } from './clock.js'
 import { dropStaleExpiry } from './expiry.js'
 import { isTimelineKey, QUEUE_ROWS } from './queue-rows.js'
 import { ALL_TIMELINES, keysOfRow, needsCount, QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
-import { runSteps } from './steps.js'
-import type { CommandContext, KvResult, KvRow, QuotaExcess, QuotaLimits, QuotaRecord, Steps, View } from '../commands/kv-types.js'
+import type { Steps } from '../../../base/async/steps.js'
+import type { CommandContext, KvResult, KvRow, QuotaExcess, QuotaLimits, QuotaRecord, View } from '../commands/kv-types.js'
 
 /**
  * The quota of a namespace. Usage is the number of rows, and the size of their keys and values. It does not depend on how a member stores
@@ -87,24 +88,32 @@ function readStep (view: View, range: Parameters<View['rows']>[0]): { rows: Size
 const isOfClock = (key: Uint8Array): boolean => hasPrefix(key, CLOCK_ROWS)
 
 /** Runs a command in a namespace that has a quota, and updates the usage. If it `isLimited`, it may not make the usage exceed a limit. */
-export function runMetered (view: View, isLimited: boolean, context: CommandContext, run: (view: View) => KvResult): KvResult {
-  return view.attempt(() => {
-    const meter = new MeteredView(view)
-    const result = run(meter)
-    const quota = result.ok && meter.touched.size > 0 ? quotaAt(view) : undefined
-    if (quota === undefined) return result
-    const { grown, added } = measure(view, quota, meter.touched.values())
-    const excess = isLimited ? excessOf(quota, less(grown, meter.excused), less(added, meter.excused)) : undefined
-    if (excess !== undefined) return { ok: false, reason: 'quota-exceeded', excess }
-    if (added.bytes !== 0 || added.keys !== 0) {
-      saveQuota(view, { ...quota, bytes: quota.bytes + added.bytes, keys: quota.keys + added.keys })
-    }
-    // Otherwise a program could fill the disk with the expiries of keys that it has deleted.
-    if (meter.touched.size <= MAX_TIDIED_ROWS) {
-      for (const { key, modRevision } of meter.touched.values()) if (modRevision !== 0) dropStaleExpiry(view, key, context)
-    }
-    return result
-  })
+export function runMetered (view: View, isLimited: boolean, context: CommandContext, run: MeteredRule): Steps<KvResult> {
+  return view.attempt(meteredSteps(view, isLimited, context, run))
+}
+
+type MeteredRule = (view: View) => KvResult | Steps<KvResult>
+
+function * meteredSteps (view: View, isLimited: boolean, context: CommandContext, run: MeteredRule): Steps<KvResult> {
+  const meter = new MeteredView(view)
+  const running = run(meter)
+  const result = 'ok' in running ? running : yield * running
+  const quota = result.ok && meter.touched.size > 0 ? quotaAt(view) : undefined
+  if (quota === undefined) return result
+  const { grown, added } = yield * measure(view, quota, meter.touched.values())
+  const excess = isLimited ? excessOf(quota, less(grown, meter.excused), less(added, meter.excused)) : undefined
+  if (excess !== undefined) return { ok: false, reason: 'quota-exceeded', excess }
+  if (added.bytes !== 0 || added.keys !== 0) {
+    saveQuota(view, { ...quota, bytes: quota.bytes + added.bytes, keys: quota.keys + added.keys })
+  }
+  if (meter.touched.size > MAX_TIDIED_ROWS) return result
+  // Otherwise a program could fill the disk with the expiries of keys that it has deleted.
+  let count = 0
+  for (const { key, modRevision } of meter.touched.values()) {
+    if (mayPauseAt(count++)) yield
+    if (modRevision !== 0) dropStaleExpiry(view, key, context)
+  }
+  return result
 }
 
 interface Amount { bytes: number, keys: number }
@@ -115,14 +124,16 @@ const less = (amount: Amount, part: Amount): Amount => ({ bytes: amount.bytes - 
 interface SizedRow { readonly key: Uint8Array, readonly modRevision: number, readonly bytes: number }
 
 /** `grown`: the change of the state. `added`: the change of the usage, which is larger if rows were not counted yet. */
-function measure (view: View, quota: QuotaRecord, touched: Iterable<SizedRow>): { grown: Amount, added: Amount } {
+function * measure (view: View, quota: QuotaRecord, touched: Iterable<SizedRow>): Steps<{ grown: Amount, added: Amount }> {
   const { since, cursor } = quota
   const [grown, added] = [{ bytes: 0, keys: 0 }, { bytes: 0, keys: 0 }]
   const add = (amount: Amount, bytes: number, keys: number): void => {
     amount.bytes += bytes
     amount.keys += keys
   }
+  let count = 0
   for (const { key, modRevision, bytes } of touched) {
+    if (mayPauseAt(count++)) yield
     const row = view.rowMetadata(key)
     // A part of the command was undone.
     if ((row?.modRevision ?? 0) === modRevision) continue
@@ -149,8 +160,8 @@ function excessOf (quota: QuotaRecord, grown: Amount, added: Amount): QuotaExces
 
 /** A view that notes the state of each row before the command first changes it. */
 class MeteredView implements View {
-  touched = new Map<string, SizedRow>()
-  excused: Amount = { bytes: 0, keys: 0 }
+  readonly touched = new Map<string, SizedRow>()
+  readonly excused: Amount = { bytes: 0, keys: 0 }
 
   constructor (private readonly view: View) {}
 
@@ -180,21 +191,9 @@ class MeteredView implements View {
   records (...range: Parameters<View['records']>): ReturnType<View['records']> { return this.view.records(...range) }
   putRecord (...record: Parameters<View['putRecord']>): void { this.view.putRecord(...record) }
   deleteRecord (...at: Parameters<View['deleteRecord']>): void { this.view.deleteRecord(...at) }
-  attempt (run: () => KvResult): KvResult { return this.view.attempt(run) }
+  attempt (steps: Steps<KvResult>): Steps<KvResult> { return this.view.attempt(steps) }
   leasesOf (owner: string): number { return this.view.leasesOf(owner) }
   leaseOfClaim (claim: string): number | undefined { return this.view.leaseOfClaim(claim) }
-
-  inSteps<T> (steps: Steps<T>): T {
-    // After a pause, the steps go on with the view of their first call.
-    const { result, touched, excused } = runSteps(this.view, this.#withTouched(steps))
-    this.touched = touched
-    this.excused = excused
-    return result
-  }
-
-  * #withTouched<T> (steps: Steps<T>): Steps<{ result: T, touched: Map<string, SizedRow>, excused: Amount }> {
-    return { result: yield * steps, touched: this.touched, excused: this.excused }
-  }
 
   #touch (key: Uint8Array): void {
     const name = byteString(key)

@@ -1,20 +1,19 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { concat } from '../../../base/bytes.js'
 import { u64 } from '../../../base/codec.js'
 import { DATES, DueKind, dueOf, dueSpan, readTime, TIMES } from './clock.js'
 import { expireKey } from './expiry.js'
 import { queueDated, queueDue } from './queue.js'
 import { queuePrefixLength } from './queue-rows.js'
-import { runSteps } from './steps.js'
 import { deleteKey, putKey } from './write-row.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type { DueHandler, DueIndex } from './clock.js'
-import type { CommandContext, CommandOf, KvResult, Steps, View } from '../commands/kv-types.js'
+import type { CommandContext, CommandOf, KvResult, View } from '../commands/kv-types.js'
 
 /** Maximum number of entries that one tick handles. */
 export const MAX_TICK_ENTRIES = 1_000
 /** A tick ends when its entries, and what their handlers have written, have this many bytes. */
 const MAX_TICK_BYTES = 1024 * 1024
-/** A tick pauses after this many entries, so that heartbeats and renewals are served. */
-const STEP_ENTRIES = 100
 
 /** An entry of another kind is deleted without any effect. */
 type Handlers = Readonly<Partial<Record<number, DueHandler>>>
@@ -26,21 +25,21 @@ const byTime = (now: number): Due => ({ index: TIMES, handlers: { [DueKind.key]:
 const byDate = (now: number): Due => ({ index: DATES, handlers: { [DueKind.queue]: queueDated }, now })
 
 /** Handles the entries that are due by the replicated clock. The result counts them. It always stores the time. */
-export function runTick (view: View, context: CommandContext): KvResult {
+export function * runTick (view: View, context: CommandContext): Steps<KvResult> {
   if (context.stamp === undefined) return { ok: false, reason: 'malformed' }
-  return runSteps(view, handleEarliest(view, byTime(context.stamp.now), context))
+  return yield * handleEarliest(view, byTime(context.stamp.now), context)
 }
 
 /** Handles the entries whose date is `date` or earlier. The result counts them. */
-export function runDateTick (view: View, date: number, context: CommandContext): KvResult {
-  return runSteps(view, handleEarliest(view, byDate(date), context))
+export function * runDateTick (view: View, date: number, context: CommandContext): Steps<KvResult> {
+  return yield * handleEarliest(view, byDate(date), context)
 }
 
 /** Handles the entries that the leader has chosen from a backlog. The result counts those that it has looked at. */
-export function runSharedTick (view: View, { date, entries }: CommandOf<'shared-tick'>, context: CommandContext): KvResult {
+export function * runSharedTick (view: View, { date, entries }: CommandOf<'shared-tick'>, context: CommandContext): Steps<KvResult> {
   const now = date ?? context.stamp?.now
   if (now === undefined) return { ok: false, reason: 'malformed' }
-  return runSteps(view, handleNamed(view, date === undefined ? byTime(now) : byDate(now), entries, context))
+  return yield * handleNamed(view, date === undefined ? byTime(now) : byDate(now), entries, context)
 }
 
 /** Returns the prefix of an entry's key that has its due time and its owner. The owner is one queue, or all keys with a ttl together. */
@@ -73,7 +72,7 @@ function * handle (view: View, { index, handlers }: Due, keys: readonly Uint8Arr
   let [count, bytes] = [0, 0]
   for (const key of keys) {
     if (count === MAX_TICK_ENTRIES || bytes >= MAX_TICK_BYTES) break
-    if (count > 0 && count % STEP_ENTRIES === 0) yield
+    if (mayPauseAt(count)) yield
     count++
     // An earlier handler may have removed it.
     if (!deleteKey(view, key)) continue

@@ -1,3 +1,4 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { concat, equalBytes } from '../../../base/bytes.js'
 import { u64 } from '../../../base/codec.js'
@@ -5,10 +6,10 @@ import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-t
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
 import { QueueOperations } from './queue.js'
-import { pausesBefore } from './steps.js'
 import { deleteKey, dropRow, putKey } from './write-row.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type {
-  CommandContext, Compare, KvOp, KvResult, KvRow, OpOf, OutcomeOf, RefusalReason, Steps, TxnCommand, TxnOp, TxnOpResult, View
+  CommandContext, Compare, KvOp, KvResult, KvRow, OpOf, OutcomeOf, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View
 } from '../commands/kv-types.js'
 
 /** A transaction with more operations than these is too costly to run twice. */
@@ -20,7 +21,7 @@ const FEW_OPS = 100
  */
 export function * batchSteps (view: View, ops: readonly KvOp[], context: CommandContext): Steps<KvResult> {
   for (let i = 0; i < ops.length; i++) {
-    if (pausesBefore(i, ops.length)) yield
+    if (mayPauseAt(i)) yield
     const op = ops[i]
     if (op.type === 'delete') deleteKey(view, op.key)
     else {
@@ -31,21 +32,27 @@ export function * batchSteps (view: View, ops: readonly KvOp[], context: Command
   return { ok: true, type: 'written', revision: context.revision }
 }
 
-type RuleOf = (op: TxnOp) => { readonly run: (txn: TxnRun, op: TxnOp) => TxnOpResult | RefusalReason }
+type Outcome = TxnOpResult | RefusalReason
+type RuleOf = (op: TxnOp) => { readonly run: (txn: TxnRun, op: TxnOp) => Outcome | Steps<Outcome> }
 
 /** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link batchSteps}. */
 export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext, ruleOf: RuleOf): Steps<KvResult> {
   loadRanges(view, txn.then, context)
   loadRanges(view, txn.else, context)
-  const succeeded = txn.compare.every(one => matches(view, one))
+  let succeeded = true
+  for (let i = 0; succeeded && i < txn.compare.length; i++) {
+    if (mayPauseAt(i)) yield
+    succeeded = matches(view, txn.compare[i])
+  }
   const run = new TxnRun(view, context)
   const results: TxnOpResult[] = []
   const ops = succeeded ? txn.then : txn.else
   if (ops.length > FEW_OPS) new QueueOperations(view, context).load(ops)
   for (const op of ops) {
-    if (pausesBefore(results.length, ops.length)) yield
+    if (mayPauseAt(results.length)) yield
     run.position = results.length
-    const result = ruleOf(op).run(run, op)
+    const running = ruleOf(op).run(run, op)
+    const result = typeof running === 'string' || 'type' in running ? running : yield * running
     if (typeof result === 'string') return { ok: false, reason: result }
     results.push(result)
   }
@@ -142,19 +149,23 @@ export class TxnRun {
     return this.#read > MAX_TXN_READ && !first ? 'too-large' : { type: 'get', row }
   }
 
-  deleteRange (op: OpOf<'delete-range'>): OutcomeOf<'delete'> {
+  * deleteRange (op: OpOf<'delete-range'>): Steps<OutcomeOf<'delete'>> {
     const rows = this.#range(op)
     if (typeof rows === 'string') return rows
-    for (const { key, lease } of rows) dropRow(this.view, key, lease)
+    for (const [i, { key, lease }] of rows.entries()) {
+      if (mayPauseAt(i)) yield
+      dropRow(this.view, key, lease)
+    }
     return { type: 'delete', deleted: rows.length }
   }
 
   /** Reads the values one by one, because those of a whole range may not fit into memory. */
-  scan (op: OpOf<'scan'>): OutcomeOf<'scan'> {
+  * scan (op: OpOf<'scan'>): Steps<OutcomeOf<'scan'>> {
     const found = this.#range(op, 1)
     if (typeof found === 'string') return found
     const rows: KvRow[] = []
     for (const listed of found.slice(0, op.limit)) {
+      if (mayPauseAt(rows.length)) yield
       const row = op.withoutValues === true ? { ...listed, value: NO_VALUE } : this.view.row(listed.key) as KvRow
       const read = this.#read + row.key.length + row.value.length
       if (read > MAX_TXN_READ && this.#read > 0) {

@@ -3,6 +3,7 @@ import { u64 } from '../../../base/codec.js'
 import { grant } from './leases.js'
 import { revoke } from './revoke.js'
 import { putKey } from './write-row.js'
+import type { Steps } from '../../../base/async/steps.js'
 import type { CommandContext, CommandOf, KvResult, KvRow, View } from '../commands/kv-types.js'
 
 /** Maximum number of other tickets that a join looks at, and of the bytes of a value that it returns. */
@@ -75,10 +76,10 @@ function listedRow ({ createRevision, modRevision, version, lease }: KvRow, key:
   return { key, value, createRevision, modRevision, version, lease }
 }
 
-export function cancelTicket (view: View, command: CommandOf<'line-cancel'>, context: CommandContext): KvResult {
+export function * cancelTicket (view: View, command: CommandOf<'line-cancel'>, context: CommandContext): Steps<KvResult> {
   const claim = hex(command.claim)
   const known = view.leaseOfClaim(claim)
-  if (known !== undefined) revoke(view, [known], context)
+  if (known !== undefined) yield * revoke(view, [known], context)
   const reason = grant(view, command.ttl, context, { claim })
   // Without room for a lease, the ticket must still go.
   if (reason !== undefined && known === undefined) return { ok: false, reason }

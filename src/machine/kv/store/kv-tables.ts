@@ -1,3 +1,4 @@
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { allocateShared, byteString, concat, isBefore, isWithin, equalBytes, keyAfter, prefixEnd } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { Reader, readU64, u64, Writer } from '../../../base/codec.js'
@@ -13,6 +14,7 @@ import { markFreeable } from '../../../base/memory/free.js'
 import { completeChunks } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
 import { KvSnapshotWriter } from './kv-snapshot.js'
+import type { Share } from '../../../base/async/scheduler.js'
 import type { Fingerprint } from '../../../base/fingerprint.js'
 import type { ByteRange } from '../../../base/bytes.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
@@ -25,10 +27,15 @@ import type { Cell, NamedCell, Overlay, SpanRead, TableSpan } from '../rows/over
 import type { StateCheck } from '../rows/state-check.js'
 import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../../../storage/index.js'
 
+/** Size from which on a scan looks at the clock before it decodes a cell. */
+const LARGE_CELL_BYTES = 16 * 1024
+
 interface ScanOptions extends SpanRead {
   readonly withoutValues?: boolean
   /** Whether to look each cell up by its key, too. LevelDB uses other parts of its files for that than for a scan. */
   readonly probe?: boolean
+  /** The share in whose turns the cells are decoded. Default: it never pauses. */
+  readonly share?: Share | undefined
 }
 
 /** A consistent view of the tables: a snapshot of the store, and the layers of newer cells that are not in the store yet, oldest first. */
@@ -196,9 +203,9 @@ export class KvTables {
   }
 
   /** Returns the changes of each chunk that ends at or after `revision`. */
-  async * chunks (revision: number): AsyncGenerator<KvChange[]> {
+  async * chunks (revision: number, share: Share): AsyncGenerator<KvChange[]> {
     for await (const page of this.#chunkPages(revision)) {
-      for (const [at, stored] of page) yield await this.#readChunk(at, stored, decodeChanges)
+      for (const [at, stored] of page) yield await this.#readChunk(at, stored, decodeChanges, share)
     }
   }
 
@@ -211,8 +218,10 @@ export class KvTables {
   }
 
   /** Returns the changes of a chunk that is not in the store yet. */
-  async decodePending ({ chunk, body }: EncodedHistoryChunk): Promise<KvChange[]> {
-    return decodeChanges(body, await this.#valuesOf(chunk))
+  async decodePending ({ chunk, body }: EncodedHistoryChunk, share: Share): Promise<KvChange[]> {
+    const readValue = await this.#valuesOf(chunk)
+    if (share.isOver) await share.turn()
+    return decodeChanges(body, readValue)
   }
 
   /** Loads the log entries that a chunk refers to, if there are any. */
@@ -225,10 +234,13 @@ export class KvTables {
     return decodeHistoryChunk(this.#namespace, at, stored, bytes => this.#vault.open(at, bytes))
   }
 
-  async #readChunk<T> (at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array, readValue?: ReadValue) => T): Promise<T> {
+  async #readChunk<T> (
+    at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array, readValue?: ReadValue) => T, share?: Share
+  ): Promise<T> {
     // The checksum first, because a damaged key may name any entries of the log.
     const body = this.#chunkBody(at, stored)
     const readValue = await this.#valuesOf(this.#chunkOf(at))
+    if (share?.isOver === true) await share.turn()
     return decodeStored(this.#namespace, 'a part of its history', () => read(body, readValue))
   }
 
@@ -261,12 +273,10 @@ export class KvTables {
   }
 
   /**
-   * Returns the cells of a span in key order. Newer cells that are not in the store yet replace the stored ones. Ask for the first cell
-   * in the same synchronous step in which you got the layers, so that they fit to the store and no write is missing.
+   * Returns the cells of a span in key order, in lists. Newer cells that are not in the store yet replace the stored ones. Ask for the
+   * first list in the same synchronous step in which you got the layers, so that they fit to the store and no write is missing.
    */
-  async * scan (layers: readonly Overlay[], options: ScanOptions): AsyncGenerator<NamedCell> {
-    for await (const cells of this.#pages(layers, options)) yield * cells
-  }
+  scan (layers: readonly Overlay[], options: ScanOptions): AsyncGenerator<NamedCell[]> { return this.#pages(layers, options) }
 
   /** Returns all cells of a table in a snapshot. They come in lists, because each step of an asynchronous iteration takes time. */
   pages ({ snapshot, layers }: TableSnapshot, table: Cell['table'], { probe = false } = {}): AsyncGenerator<NamedCell[]> {
@@ -274,19 +284,20 @@ export class KvTables {
   }
 
   async * #pages (layers: readonly Overlay[], options: ScanOptions, snapshot?: StoreSnapshot): AsyncGenerator<NamedCell[]> {
-    const { table, reverse, limit, withoutValues, probe } = options
+    const { table, reverse, limit, withoutValues, probe, share } = options
     const pending = pendingCells(layers, options)
     const prefix = this.#prefix(table)
     const range = this.#rangeOf(options)
     if (Buffer.compare(range.gte, range.lt) >= 0) return
     const before = reverse === true ? (a: string, b: string) => a > b : (a: string, b: string) => a < b
-    let next = 0
+    let [next, count] = [0, 0]
     // Every pending cell may replace a stored one.
     const most = limit === undefined ? undefined : limit + pending.length
     for await (const page of snapshot?.range(range) ?? this.#store.range({ ...range, reverse, limit: most })) {
       const cells: NamedCell[] = []
       const differing: Uint8Array[] = []
       for (const [at, stored] of page) {
+        if ((mayPauseAt(count++) || stored.length >= LARGE_CELL_BYTES) && share?.isOver === true) await share.turn()
         const key = at.subarray(prefix.length)
         // The name is needed even if nothing is pending: a running command combines these cells with its own by name.
         const name = cellName(table, key)

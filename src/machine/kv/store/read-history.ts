@@ -1,4 +1,5 @@
 import { changeBytes } from '../history/kv-change.js'
+import type { Share } from '../../../base/async/scheduler.js'
 import type { KvChange } from '../commands/kv-types.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { Overlay } from '../rows/overlay.js'
@@ -25,17 +26,17 @@ export function pendingChunks (layers: readonly Overlay[], from: number): Encode
 }
 
 /** Decodes chunks that are not in the store yet. There must be at least one. */
-export async function readPendingChunks (tables: KvTables, pending: readonly EncodedHistoryChunk[]): Promise<HistoryPart> {
+export async function readPendingChunks (tables: KvTables, pending: readonly EncodedHistoryChunk[], share: Share): Promise<HistoryPart> {
   const chunks: KvChange[][] = []
-  for (const encoded of pending) chunks.push(await tables.decodePending(encoded))
+  for (const encoded of pending) chunks.push(await tables.decodePending(encoded, share))
   return { chunks, end: pending[pending.length - 1].chunk.last + 1 }
 }
 
 /** Reads stored chunks from revision `from` to before `end`, up to about {@link HISTORY_BYTES}. */
-export async function readStoredChunks (tables: KvTables, from: number, end: number): Promise<HistoryPart> {
+export async function readStoredChunks (tables: KvTables, from: number, end: number, share: Share): Promise<HistoryPart> {
   const chunks: KvChange[][] = []
   let bytes = 0
-  for await (const chunk of tables.chunks(from)) {
+  for await (const chunk of tables.chunks(from, share)) {
     chunks.push(chunk)
     const { revision } = chunk[chunk.length - 1]
     for (const change of chunk) bytes += changeBytes(change)

@@ -1,4 +1,5 @@
 import { rowWithoutValue } from './kv-tables.js'
+import type { Share } from '../../../base/async/scheduler.js'
 import type { KvTables } from './kv-tables.js'
 import type { KvRow } from '../commands/kv-types.js'
 import type { RangeRequest } from '../rows/buffered-view.js'
@@ -34,26 +35,25 @@ export class PageBuilder {
 }
 
 /** Reads the first `atLeast` cells of a range, or all if it has fewer. */
-export async function readRange (tables: KvTables, layers: readonly Overlay[], request: RangeRequest): Promise<NamedCell[]> {
+export async function readRange (tables: KvTables, layers: readonly Overlay[], request: RangeRequest, share: Share): Promise<NamedCell[]> {
   const cells: NamedCell[] = []
-  for await (const cell of tables.scan(layers, { ...request, limit: request.atLeast })) {
-    cells.push(cell)
-    if (cells.length >= request.atLeast) break
+  for await (const page of tables.scan(layers, { ...request, limit: request.atLeast, share })) {
+    for (const cell of page) if (cells.push(cell) >= request.atLeast) return cells
   }
   return cells
 }
 
 /** Reads the names of a region's cells. Returns undefined if it has more than `room`, or if its values are too large to read. */
 export async function readNames (
-  tables: KvTables, layers: readonly Overlay[], region: Region, room: number
+  tables: KvTables, layers: readonly Overlay[], region: Region, room: number, share: Share
 ): Promise<string[] | undefined> {
   const names: string[] = []
   let bytes = 0
-  const fits = (): boolean => names.length <= room && bytes <= MAX_READ_BYTES
-  for await (const { name, cell } of tables.scan(layers, { ...region, limit: room + 1 })) {
-    names.push(name)
-    bytes += cell.row?.value.length ?? 0
-    if (!fits()) break
+  for await (const page of tables.scan(layers, { ...region, limit: room + 1, share })) {
+    for (const { name, cell } of page) {
+      bytes += cell.row?.value.length ?? 0
+      if (names.push(name) > room || bytes > MAX_READ_BYTES) return undefined
+    }
   }
-  return fits() ? names : undefined
+  return names
 }

@@ -1,6 +1,9 @@
+import { runInTurns } from '../../../base/async/steps.js'
 import { Overlay } from '../rows/overlay.js'
 import { FlushPlan } from './flush-plan.js'
 import { writeOverlay } from './write-overlay.js'
+import type { Steps } from '../../../base/async/steps.js'
+import type { Share } from '../../../base/async/scheduler.js'
 import type { FlushOptions } from './flush-plan.js'
 import type { OverlayWrite } from './write-overlay.js'
 import type { Cell } from '../rows/overlay.js'
@@ -10,7 +13,8 @@ import type { SharedBudget } from '../../../base/memory/shared-budget.js'
 
 /** The machine whose changes a buffer holds. */
 export interface WriteBufferPorts {
-  readonly clock: Pick<Clock, 'setTimer' | 'setImmediate'>
+  readonly clock: Pick<Clock, 'setTimer'>
+  readonly share: Share
   /** Limits the changes of all machines of a node together. */
   readonly budget: SharedBudget<{ startWrite: () => void }> | undefined
   readonly applied: () => number
@@ -19,7 +23,9 @@ export interface WriteBufferPorts {
   /** Size of the changes at which a write is due, even if the plan would wait. */
   readonly dueBytes: () => number
   /** Returns the present state, for a write that begins now. */
-  readonly describe: () => Omit<OverlayWrite, 'changes' | 'clock'>
+  readonly describe: () => Omit<OverlayWrite, 'changes' | 'share'>
+  /** Tells the caches about changes that are in the store now. Reads still find them in the buffer until these steps end. */
+  readonly cache: (changes: Overlay) => Steps<void>
   readonly onLanded: (write: OverlayWrite) => void
 }
 
@@ -83,8 +89,8 @@ export class WriteBuffer {
     if (this.#durable === this.#ports.applied()) return
     const changes = this.#landing = this.#takeNewest()
     this.#plan.next()
-    const write = { ...this.#ports.describe(), changes, clock: this.#ports.clock }
-    this.#writing = writeOverlay(write).then(
+    const write = { ...this.#ports.describe(), changes, share: this.#ports.share }
+    this.#writing = this.#write(write).then(
       () => {
         this.#durable = write.meta.applied
         this.#landing = undefined
@@ -118,6 +124,11 @@ export class WriteBuffer {
   close (): void {
     this.#stopTimer()
     this.#ports.budget?.set(this, 0)
+  }
+
+  async #write (write: OverlayWrite): Promise<void> {
+    await writeOverlay(write)
+    await runInTurns(this.#ports.cache(write.changes), write.share)
   }
 
   #takeNewest (): Overlay {

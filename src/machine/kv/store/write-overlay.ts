@@ -1,21 +1,20 @@
-import { nextTurn } from '../../../base/async/clock.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { HistoryChunk } from '../history/history.js'
 import type { KvMeta } from '../rows/kv-rows.js'
 import type { KvTables } from './kv-tables.js'
 import type { Overlay } from '../rows/overlay.js'
-import type { Clock } from '../../../base/async/clock.js'
+import type { Share } from '../../../base/async/scheduler.js'
 import type { Fingerprint } from '../../../base/fingerprint.js'
 import type { OrderedStore, StoreOp } from '../../../storage/index.js'
 
-/** A write with more rows or bytes than this pauses now and then, so that it does not delay heartbeats. */
+/** A write with more rows or bytes than this is encoded in steps. */
 const LARGE_WRITE_ROWS = 512
 const LARGE_WRITE_BYTES = 1024 * 1024
 
 export interface OverlayWrite {
   readonly store: OrderedStore
   readonly tables: KvTables
-  readonly clock: Pick<Clock, 'setImmediate'>
+  readonly share: Share
   readonly changes: Overlay
   /** The state after these changes. */
   readonly meta: Omit<KvMeta, 'generation'>
@@ -37,17 +36,20 @@ export interface OverlayWrite {
  * are lost (see LevelOrderedStore).
  */
 export async function writeOverlay (write: OverlayWrite): Promise<void> {
-  const { store, tables, clock, changes, meta, compactedChunks, historyBatchBytes } = write
+  const { store, tables, share, changes, meta, compactedChunks, historyBatchBytes } = write
   const chunks = changes.history.chunks(meta.compacted + 1)
+  if (share.isOver) await share.turn()
   for (let left = changes.history.encodedBytes; left > historyBatchBytes;) {
     const { ops, bytes } = takeChunks(tables, chunks, historyBatchBytes)
     if (ops.length === 0) break
     await store.batch(ops, { sync: true })
     left -= bytes
+    if (share.isOver) await share.turn()
   }
   const ops = lastBatch(write, chunks)
   const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
-  const pause = (): Promise<void> => nextTurn(clock)
+  // The store pauses while it gathers the batch, before that enters its writer.
+  const pause = async (): Promise<void> => { if (share.isOver) await share.turn() }
   await (isLarge ? tables.writeLarge(ops, pause) : store.batch([...ops], { sync: true }))
   // The deletion comes last, because the previous state still needs these chunks. It needs no sync, because the next start repeats it.
   await tables.deleteChunks(compactedChunks, { sync: false })

@@ -1,3 +1,4 @@
+import { isLargeAnswer } from '../../../protocol/answer-size.js'
 import { isPromise } from '../../../base/realms.js'
 import {
   BusyError, InvalidArgumentError, NamespaceDeletedError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
@@ -510,8 +511,12 @@ async function answerQuery (call: Call): Promise<Answer> {
   // Only for a long poll, because a peer's signal is created when it is read.
   const signal = 'waitMs' in query ? sender.signal : undefined
   const found = await ask(call, query, { by, signal, check })
+  if (isLargeAnswer(query.type, found)) await turnToEncode(host)
   return withLeaderHint(host, encodeResponse(query.type, found))
 }
+
+/** A large response always waits, because it is encoded some reactions later. Many that are ready at once would all find time left. */
+const turnToEncode = ({ node, member }: RequestHost): Promise<void> => node.scheduler.serving(member.namespace).turn()
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
 async function answerMany (call: Call, query: Query<'rowsOf'>): Promise<Answer> {
@@ -533,6 +538,7 @@ async function answerMany (call: Call, query: Query<'rowsOf'>): Promise<Answer> 
     }
   }
   const found = await ask<'rowsOf'>(call, { ...query, keys }, { by, check })
+  if (isLargeAnswer('rowsOf', found)) await turnToEncode(host)
   // Large values may not all fit into the response. It then ends before the refusals that come later.
   const count = found.rows.length + found.refused.length
   const own = count === keys.length ? refused : refused.filter(({ position }, i) => position - i <= count)

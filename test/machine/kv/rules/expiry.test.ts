@@ -3,7 +3,7 @@ import { checkKvCommand, MAX_EXPIRING_BATCH } from '../../../../src/api/kv-limit
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, neededSet } from '../../../../src/machine/index.js'
 import { withStamp } from '../../../../src/kv-service/leader/clock-keeper.js'
 import { CLOCK_ROWS, clockRow, DUE_ROWS, HEAD_KEY, NOW_KEY } from '../../../../src/machine/kv/rules/clock.js'
-import { runAndEncode } from '../../../../src/machine/kv/definitions/kv-command.js'
+import { runEncoded } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { MAX_TICK_ENTRIES } from '../../../../src/machine/kv/rules/tick.js'
 import { concat, prefixEnd } from '../../../../src/base/bytes.js'
 import { u64 } from '../../../../src/base/codec.js'
@@ -142,7 +142,7 @@ describe('the replicated clock', () => {
     const all = { type: 'delete-range', from: bytes('\0'), to: bytes('\x01') } as const
     kv.apply(txn({ ...all, limit: 2 }))
     expect(['\0a', '\0y', '\0z'].map(key => kv.text(key))).toEqual([undefined, undefined, 'v'])
-    runAndEncode(kv.view, txn(all), { revision: 9, time: 0, commandSet: 5 })
+    runEncoded(kv.view, encodeKvCommand(txn(all)), { revision: 9, time: 0, commandSet: 5 })
     expect(kv.entries).toBe(0)
   })
 
