@@ -2,6 +2,15 @@ import { inFile } from './mutant.js'
 
 /** Bugs that only whole nodes show, with disk, engine, state machine, formation and clients. */
 export const engine = [
+  ...inFile('src/base/async/scheduler.ts', [
+    {
+      name: 'upkeep-starves',
+      bug: 'Upkeep runs only while no call waits, so a flood stops a repair',
+      find: '(this.#serving.length === 0 || this.#servingLead >= 0)',
+      replace: 'this.#serving.length === 0',
+      caughtBy: 'test/base/async/scheduler.test.ts'
+    }
+  ]),
   ...inFile('src/engine/loop/write-queue.ts', [
     {
       name: 'engine-acks-before-fsync',

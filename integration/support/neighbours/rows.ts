@@ -361,6 +361,20 @@ export const ROWS: Readonly<Record<string, Row>> = {
       await until(() => cluster.stats().atRest?.needs.join() === id)
     })]
   },
+  'key-changes': {
+    title: 'the key of N changes',
+    sizes: [100, 1_000],
+    prepare: [
+      many,
+      first(async app => { for (const cluster of app.clusters) await cluster.batch(sets(20)) }),
+      members(async ({ ring, settings }) => ring.add(settings.keys[1]))
+    ],
+    event: [members(async ({ ring, settings, clusters }) => {
+      const id = ring.add(settings.keys[1])
+      ring.use(id)
+      for (const cluster of clusters) await until(() => cluster.stats().atRest?.needs.join() === id)
+    })]
+  },
   scrub: {
     title: 'the members scrub and compare N keys',
     sizes: [30_000, 300_000],

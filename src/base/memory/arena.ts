@@ -50,6 +50,9 @@ export class Arena {
     return copy
   }
 
+  /** Adds the contents of another arena. Their offsets stay the same if this one is empty. */
+  addAll (other: Arena): void { this.allocate(other.#used).set(other.#bytes.subarray(0, other.#used)) }
+
   /** Forgets the contents, and keeps the memory. */
   clear (): void {
     this.#used = 0

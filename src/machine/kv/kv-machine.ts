@@ -102,6 +102,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #buffer: WriteBuffer
   readonly #cacheBudget: KvBudgets['caches'] | undefined
   readonly #serving: Share
+  readonly #upkeep: Share
   readonly #clock: MachineClock
   readonly #closing = new LazyAbortController()
   readonly #history: History
@@ -158,7 +159,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#generations = new Generations(store, () => this.#tables, this.#closing, error => { this.#fail(error) })
     this.#history = new History(options.namespace)
     this.#clock = options.clock ?? systemClock
-    this.#serving = (options.scheduler ?? new Scheduler(this.#clock)).serving(namespace)
+    const scheduler = options.scheduler ?? new Scheduler(this.#clock)
+    this.#serving = scheduler.serving(namespace)
+    this.#upkeep = scheduler.upkeep(namespace)
     this.#cacheBudget = options.budgets?.caches
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({
@@ -236,7 +239,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (!mayWait && this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
       // There are no layers, because nothing is written before the machine is open. A small namespace is in memory then. Without
       // lookups, which would double the time, because the node has just verified the files that they use.
-      const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck() }
+      const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck(), share: this.#upkeep }
       await this.#scrub(view, { pace: bytes => allowance?.take(bytes) ?? true })
     }
     await this.#loadLeases()
@@ -774,7 +777,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       // The layers must be copied now, because later commands change them while the store is being read.
       layers: layers.map(layer => layer.copyCells()),
       recent: layers.flatMap(({ history }) => [...history.chunks()]),
-      check: this.#makeCheck()
+      check: this.#makeCheck(),
+      share: this.#upkeep
     }
   }
 
@@ -855,7 +859,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
       const { signal } = this.#closing
-      restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, this.#store, items, signal, takeRoom))
+      restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, this.#upkeep, items, signal, takeRoom))
       if (stream !== undefined) checkTally(restored, stream.tally())
       if (this.#buffer.isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
       this.#buffer.hold()

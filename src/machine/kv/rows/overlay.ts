@@ -67,7 +67,9 @@ export class Overlay {
   /** Returns an overlay with the same cells, and without history. */
   copyCells (): Overlay {
     const copy = new Overlay()
-    for (const [name, cell] of this) copy.set(name, cell)
+    copy.#rows.addAll(this.#rows)
+    for (const [name, cell] of this.#cells) copy.#cells.set(name, cell)
+    copy.#unpackedBytes = this.#unpackedBytes
     return copy
   }
 

@@ -1,4 +1,5 @@
 import { readAhead } from '../../../base/async/read-ahead.js'
+import { mayPauseAt } from '../../../base/async/steps.js'
 import { readU64 } from '../../../base/codec.js'
 import { MalformedFrameError } from '../../../errors.js'
 import { joinRow } from '../rows/kv-rows.js'
@@ -10,7 +11,8 @@ import type { HistoryChunk } from '../history/history.js'
 import type { TallyValue } from '../rows/tally.js'
 import type { KvTables } from './kv-tables.js'
 import type { EncodedKvItem } from './kv-snapshot.js'
-import type { OrderedStore, StoreOp } from '../../../storage/index.js'
+import type { Share } from '../../../base/async/scheduler.js'
+import type { StoreOp } from '../../../storage/index.js'
 
 /** Limits of one batch that is written. */
 const BATCH_ITEMS = 1000
@@ -34,7 +36,7 @@ export interface Restored {
 
 /** Writes the items of a snapshot to the store as a new generation, beside the valid one. */
 export async function restoreInto (
-  tables: KvTables, store: OrderedStore, lists: AsyncIterable<readonly EncodedKvItem[]>, signal: AbortSignal,
+  tables: KvTables, share: Share, lists: AsyncIterable<readonly EncodedKvItem[]>, signal: AbortSignal,
   takeRoom?: RestoreChecks['takeRoom']
 ): Promise<Restored> {
   const chunks: HistoryChunk[] = []
@@ -84,7 +86,9 @@ export async function restoreInto (
   async function * batches (): AsyncGenerator<Batch> {
     for await (const items of lists) {
       signal.throwIfAborted()
+      let count = 0
       for (const item of items) {
+        if (mayPauseAt(count++) && share.isOver) await share.turn()
         restore(item)
         if (ops.length < BATCH_ITEMS && bytes < BATCH_BYTES) continue
         yield batch()
@@ -98,7 +102,7 @@ export async function restoreInto (
   // The next batch is encoded while the store writes one.
   for await (const next of readAhead(batches())) {
     await takeRoom?.(next.maxBytes)
-    await store.batch(next.ops, { sync: true })
+    await tables.writeLarge(next.ops, async () => { if (share.isOver) await share.turn() })
   }
   return { compacted, revision, fingerprint, chunks, leases, tally }
 }

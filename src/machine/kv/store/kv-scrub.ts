@@ -26,6 +26,8 @@ export interface StateView extends TableSnapshot {
 
 /** Size of a stored row besides its key and value. */
 export const ROW_OVERHEAD_BYTES = 48
+/** Number of rows that are checked between two looks at the clock. */
+const STEP_ROWS = 64
 
 /**
  * Reads and checks all rows, records and history of a state. Returns false if `pace` has ended the scrub.
@@ -33,11 +35,15 @@ export const ROW_OVERHEAD_BYTES = 48
  * @throws StoreCorruptError
  */
 export async function scrubState (view: StateView, { pace, probe, digest }: ScrubOptions): Promise<boolean> {
-  const { tables, check, recent } = view
+  const { tables, check, recent, share } = view
   for (const table of CELL_TABLES) {
     for await (const cells of tables.pages(view, table, { probe })) {
-      check.cells(cells)
-      digest?.add(cells)
+      for (let from = 0; from < cells.length; from += STEP_ROWS) {
+        if (share.isOver) await share.turn()
+        const part = cells.slice(from, from + STEP_ROWS)
+        check.cells(part)
+        digest?.add(part)
+      }
       if (cells.length > 0 && !await pace(sizeOf(cells), cells.length)) return false
     }
   }

@@ -39,7 +39,12 @@ interface ScanOptions extends SpanRead {
 }
 
 /** A consistent view of the tables: a snapshot of the store, and the layers of newer cells that are not in the store yet, oldest first. */
-export interface TableSnapshot { readonly snapshot?: StoreSnapshot, readonly layers: readonly Overlay[] }
+export interface TableSnapshot {
+  readonly snapshot?: StoreSnapshot
+  readonly layers: readonly Overlay[]
+  /** The time for reading it. */
+  readonly share: Share
+}
 
 /** Parts that all generations of the tables share. Without `log`, the history must not refer to log entries. */
 export interface KvTablesParts {
@@ -210,8 +215,9 @@ export class KvTables {
   }
 
   /** Checks the checksum of each chunk that ends at or after `revision`. Returns the chunks in lists, with the bytes that were read. */
-  async * checkedChunks (revision: number, { snapshot }: TableSnapshot): AsyncGenerator<{ chunks: HistoryChunk[], bytes: number }> {
-    for await (const page of this.#chunkPages(revision, snapshot)) {
+  async * checkedChunks (revision: number, view: TableSnapshot): AsyncGenerator<{ chunks: HistoryChunk[], bytes: number }> {
+    for await (const page of this.#chunkPages(revision, view.snapshot)) {
+      if (view.share.isOver) await view.share.turn()
       const bytes = page.reduce((sum, [at, stored]) => sum + this.#chunkBody(at, stored).length, 0)
       yield { chunks: page.map(([at]) => this.#chunkOf(at)), bytes }
     }
@@ -279,8 +285,8 @@ export class KvTables {
   scan (layers: readonly Overlay[], options: ScanOptions): AsyncGenerator<NamedCell[]> { return this.#pages(layers, options) }
 
   /** Returns all cells of a table in a snapshot. They come in lists, because each step of an asynchronous iteration takes time. */
-  pages ({ snapshot, layers }: TableSnapshot, table: Cell['table'], { probe = false } = {}): AsyncGenerator<NamedCell[]> {
-    return this.#pages(layers, { table, from: NOTHING, probe }, snapshot)
+  pages (view: TableSnapshot, table: Cell['table'], { probe = false } = {}): AsyncGenerator<NamedCell[]> {
+    return this.#pages(view.layers, { table, from: NOTHING, probe, share: view.share }, view.snapshot)
   }
 
   async * #pages (layers: readonly Overlay[], options: ScanOptions, snapshot?: StoreSnapshot): AsyncGenerator<NamedCell[]> {
@@ -348,6 +354,7 @@ export class KvTables {
     moment: TableSnapshot, check: StateCheck, recent: readonly EncodedHistoryChunk[], fingerprint: number | undefined
   ): AsyncGenerator<Uint8Array> {
     const { compacted, revision } = check.expected
+    const { share } = moment
     const out = new KvSnapshotWriter()
     out.add({ type: 'head', compacted, revision, fingerprint })
     yield * this.#encodeRows(moment, check, out)
@@ -368,9 +375,13 @@ export class KvTables {
       return out.take()
     }
     for await (const page of this.#chunkPages(compacted + 1, moment.snapshot)) {
-      for (const [at, stored] of page) yield * piecesOf(this.#chunkOf(at), await this.#readChunk(at, stored, splitChanges))
+      for (const [at, stored] of page) {
+        if (share.isOver) await share.turn()
+        yield * piecesOf(this.#chunkOf(at), await this.#readChunk(at, stored, splitChanges))
+      }
     }
     for (const { chunk, body } of recent) {
+      if (share.isOver) await share.turn()
       // The snapshot of the store may already have some of the recent changes.
       if (chunk.last > last) yield * piecesOf(chunk, splitChanges(body, await this.#valuesOf(chunk)))
     }
@@ -384,11 +395,13 @@ export class KvTables {
    * It merges the pending cells as `#pages` does, but compares the bytes of keys. `#pages` makes a name and a cell for each stored row, and
    * a snapshot needs neither.
    */
-  async * #encodeRows ({ snapshot, layers }: TableSnapshot, check: StateCheck, out: KvSnapshotWriter): AsyncGenerator<Uint8Array> {
+  async * #encodeRows (view: TableSnapshot, check: StateCheck, out: KvSnapshotWriter): AsyncGenerator<Uint8Array> {
+    const { snapshot, layers, share } = view
     const span = { table: 'row', from: NOTHING } as const
     const pending = pendingCells(layers, span)
     const { length: prefixLength } = this.#prefix('row')
-    let next = 0
+    let [next, rows] = [0, 0]
+    const isOver = (): boolean => mayPauseAt(rows++) && share.isOver
     const add = (key: Uint8Array, encoded: Uint8Array): void => {
       check.row(key, readU64(encoded, ROW_NUMBERS))
       out.addRow(key, encoded)
@@ -399,8 +412,10 @@ export class KvTables {
     }
     for await (const page of (snapshot ?? this.#store).range(this.#rangeOf(span))) {
       for (const [at, stored] of page) {
+        if (isOver()) await share.turn()
         const key = at.subarray(prefixLength)
         while (next < pending.length && isBefore(pending[next].cell.key, key)) {
+          if (isOver()) await share.turn()
           addPending()
           if (out.hasFullPiece) yield * out.take()
         }
@@ -410,6 +425,7 @@ export class KvTables {
       }
     }
     while (next < pending.length) {
+      if (isOver()) await share.turn()
       addPending()
       if (out.hasFullPiece) yield * out.take()
     }
