@@ -118,6 +118,8 @@ export interface NodeContext {
   readonly inquiries: TaskLimit
   /** Limits how many groups this node joins at the same time. */
   readonly joinings: Turns
+  /** Limits how many namespaces seal a page of their records again at the same time. */
+  readonly reseals: TaskLimit
   readonly stopWindow: StopWindow
   /** Has each membership check now and then whether this node was removed. */
   readonly memberChecks: PeriodicSweep<Visited>

@@ -570,7 +570,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   get #storageOptions (): GroupStorageOptions {
     const { snapshots, keys, encryptAtRest } = this.options
-    return { retain: snapshots.retain, randomId: this.node.newId, log: this.log, ...(encryptAtRest ? { keys } : {}) }
+    const { newId: randomId, scheduler, reseals } = this.node
+    const share = scheduler.upkeep(this.namespace)
+    return { retain: snapshots.retain, randomId, log: this.log, share, reseals, ...(encryptAtRest ? { keys } : {}) }
   }
 
   /** Leaves the marker of a deleted group among the backups. `retiredInto`: the group to which it has committed to give way. */

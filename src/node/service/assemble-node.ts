@@ -40,6 +40,8 @@ import type { WriteMemoryLimits } from '../context/write-memory.js'
 import type { ScrubLimits } from '../context/scrubs.js'
 import type { DataDisk } from '../space/node-space.js'
 
+/** Pages that are sealed again at a time: one is read while the other is written. */
+const RESEALS = 2
 /** Maximum number of groups that this node joins at the same time. */
 const JOININGS = 8
 /** Time after which a group that does not admit this node no longer holds up the next one, in ms. */
@@ -154,6 +156,7 @@ export class AssembledNode {
       inquiries: new TaskLimit(inner.inquiries),
       joinings: new Turns(clock, JOININGS, JOINING_MS),
       pauses: stops.of(store && new ProcessPauses(clock)),
+      reseals: new TaskLimit(RESEALS),
       stopWindow: new StopWindow(clock),
       memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
       scrubs: new Scrubs(clock, inner.scrubs),

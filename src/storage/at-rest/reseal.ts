@@ -1,5 +1,8 @@
+import { UNLIMITED_SHARE } from '../../base/async/scheduler.js'
+import { TaskLimit } from '../../base/async/task-limit.js'
 import { keyAfter } from '../../base/bytes.js'
 import { isOfLog } from '../keys.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { OrderedStore } from '../types.js'
 
@@ -9,7 +12,14 @@ const MAX_BATCH_BYTES = 128 * 1024
 /** Bytes of a slice. Closing the store waits until a slice is compacted. */
 const SLICE_BYTES = 32 * 1024 * 1024
 
-export interface Reseal {
+/** What the namespaces of a node share when they seal their records again. They all begin at the moment of a change of key. */
+export interface ResealPace {
+  readonly share?: Share | undefined
+  /** Limits the pages that are read and written at a time. The store's threads and its writer would serve nobody else otherwise. */
+  readonly reseals?: TaskLimit | undefined
+}
+
+export interface Reseal extends ResealPace {
   /** Returns whether to pass this record to `change`. */
   readonly needsRewrite: (key: Uint8Array, stored: Uint8Array) => boolean
   /** Returns the record's new form, or undefined to leave it as it is. */
@@ -24,19 +34,14 @@ export interface Reseal {
  * Returns keys that divide the range into slices, to be compacted one by one.
  */
 export async function reseal (
-  store: OrderedStore, { gte, lt }: ByteRange, { needsRewrite, change, signal }: Reseal
+  store: OrderedStore, { gte, lt }: ByteRange, options: Reseal
 ): Promise<Uint8Array[]> {
+  const { reseals = new TaskLimit(1), signal } = options
   const cuts: Uint8Array[] = [gte]
   let slice = 0
   for (let from = gte; ;) {
-    signal.throwIfAborted()
-    const page = await firstPage(store, { gte: from, lt })
+    const page = await reseals.run(async () => await resealPage(store, { gte: from, lt }, options), signal)
     if (page.length === 0) return [...cuts, lt]
-    for (const keys of inBatches(page.filter(([key, stored]) => needsRewrite(key, stored)))) {
-      signal.throwIfAborted()
-      // Synced. A power cut could otherwise undo this batch and keep the later record that says that the old key is not needed any more.
-      await store.rewrite(keys, change, { sync: true })
-    }
     from = keyAfter(page[page.length - 1][0])
     // A log must stay in one slice, because each slice with a part of it rewrites the whole journal.
     slice += page.reduce((sum, [key, stored]) => isOfLog(key) ? sum : sum + key.length + stored.length, 0)
@@ -44,6 +49,19 @@ export async function reseal (
     cuts.push(from)
     slice = 0
   }
+}
+
+/** Rewrites the first page of a range, and returns it as it was. */
+async function resealPage (store: OrderedStore, range: ByteRange, options: Reseal): Promise<Array<[Uint8Array, Uint8Array]>> {
+  const { needsRewrite, change, signal, share = UNLIMITED_SHARE } = options
+  const page = await firstPage(store, range)
+  for (const keys of inBatches(page.filter(([key, stored]) => needsRewrite(key, stored)))) {
+    if (share.isOver) await share.turn()
+    signal.throwIfAborted()
+    // Synced. A power cut could otherwise undo this batch and keep the later record that says that the old key is not needed any more.
+    await store.rewrite(keys, change, { sync: true })
+  }
+  return page
 }
 
 /**

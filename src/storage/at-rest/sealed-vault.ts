@@ -11,6 +11,7 @@ import { reseal } from './reseal.js'
 import { decodeSealed, epochOf, isSealed } from './sealed-record.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { EpochRecord } from './epochs.js'
+import type { ResealPace } from './reseal.js'
 import type { KeyLayout } from '../keys.js'
 import type { AtRest, OrderedStore, StoreOp, Vault } from '../types.js'
 import type { Log } from '../../base/log.js'
@@ -18,7 +19,7 @@ import type { Log } from '../../base/log.js'
 /** Maximum number of epochs. Each start of the process adds one. Beyond the maximum, the records of older epochs are sealed again. */
 const MAX_EPOCHS = 64
 
-export interface SealedVaultOptions {
+export interface SealedVaultOptions extends ResealPace {
   readonly store: OrderedStore
   readonly namespace: string
   readonly keys: KeyLayout
@@ -137,13 +138,14 @@ export class SealedVault implements Vault {
   readonly #seal = (key: Uint8Array, value: Uint8Array): Uint8Array => this.#current.seal(key, value)
 
   #ringChanged (): void {
-    const { ring, namespace, log } = this.#init
+    const { ring, namespace, log, share } = this.#init
     for (const id of this.status.needs) {
       if (ring.get(id) !== undefined) continue
       log.error('%s: key %s was dropped, but data on this node still needs it. A restart needs it, too, until that data is sealed again',
         namespace, id)
     }
     this.#inTurn(async () => {
+      if (share?.isOver === true) await share.turn()
       if (this.#closing.signal.aborted) return
       if (ring.current.id !== this.#current.keyId) await this.#begin()
       this.#rewrite()
@@ -196,7 +198,7 @@ export class SealedVault implements Vault {
   }
 
   async #rewriteAll (): Promise<void> {
-    const { store, keys, namespace, log } = this.#init
+    const { store, keys, namespace, log, share, reseals } = this.#init
     const { signal } = this.#closing
     while (this.#needsRewrite) {
       const upTo = this.#current.number
@@ -208,10 +210,10 @@ export class SealedVault implements Vault {
       await store.batch([], { sync: false })
       const change = (key: Uint8Array, stored: Uint8Array): Uint8Array | undefined => this.#sealAgain(key, stored)
       const bulk = await reseal(store, keys.bulk,
-        { needsRewrite: (key, stored) => !equalBytes(key, keys.epochs) && epochOf(stored) < upTo, change, signal })
+        { needsRewrite: (key, stored) => !equalBytes(key, keys.epochs) && epochOf(stored) < upTo, change, signal, share, reseals })
       // The small records come last, and are all written again, because some of them are written unsynced. Otherwise a power cut could undo
       // their newest version or a compaction, and bring back a record of an older epoch.
-      const small = await reseal(store, keys.small, { needsRewrite: () => true, change, signal })
+      const small = await reseal(store, keys.small, { needsRewrite: () => true, change, signal, share, reseals })
       // The range `bulk` ends where `small` begins.
       const cuts = [...bulk.slice(0, -1), ...small]
       for (let i = 1; erase && i < cuts.length; i++) await store.compact({ gte: cuts[i - 1], lt: cuts[i] }, { signal })

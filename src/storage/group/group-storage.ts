@@ -20,9 +20,10 @@ import type {
   AtRest, GroupIdentity, GroupStorage, OrderedStore, SetAside, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp, Vault
 } from '../types.js'
 import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../../raft/types.js'
+import type { ResealPace } from '../at-rest/reseal.js'
 import type { Log } from '../../base/log.js'
 
-export interface GroupStorageOptions {
+export interface GroupStorageOptions extends ResealPace {
   /** Number of snapshots to keep when one arrives from a peer. Default 3. */
   readonly retain?: number
   /** Returns 16 random hex digits, for snapshot ids and incarnations. Default: the system's randomness. A simulator provides its own. */
@@ -308,11 +309,11 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     await this.#setAside.close()
   }
 
-  async #openVault ({ keys: ring, log }: GroupStorageOptions): Promise<void> {
+  async #openVault ({ keys: ring, log = silentLog, share, reseals }: GroupStorageOptions): Promise<void> {
     const { namespace } = this
     if (ring === undefined) await refuseSealed(this.#store, namespace, this.#keys)
     else this.#sealed = await SealedVault.open(
-      { store: this.#store, namespace, keys: this.#keys, ring, randomId: this.#snapshotOptions.randomId, log: log ?? silentLog })
+      { store: this.#store, namespace, keys: this.#keys, ring, randomId: this.#snapshotOptions.randomId, log, share, reseals })
   }
 
   /** Adds advice to the refusal of a key, if the namespace has no data on this node. Its records may be a promise, so a person decides. */
