@@ -14,7 +14,7 @@ import { AUTO, FORCE, isFixed, JOIN } from './pure/view.js'
 import { elapsed, names } from './pure/wording.js'
 import { isRefusal } from './refusal.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
-import type { CoreOutcome, Effects, Survey } from './pure/core-types.js'
+import type { Absence, CoreOutcome, Effects, Survey } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
 import type { FormationTimings } from './pure/timings.js'
 import type { FormationOptions, FormationOutcome, FormationPorts } from './types.js'
@@ -341,7 +341,7 @@ export class Formation implements AsyncDisposable {
    */
   async #exchange (peer: string, message: Uint8Array, question: number): Promise<void> {
     const { answer, repeat } = this.#timings
-    const endsAt = this.ports.clock.now() + answer
+    let endsAt = this.ports.clock.now() + answer
     let timer: Timer | undefined
     try {
       await new Promise<void>((resolve, reject) => {
@@ -355,18 +355,54 @@ export class Formation implements AsyncDisposable {
           this.#answer(() => NOTHING).then(async view => { await this.#ask(peer, view, this.#core!.question) }).then(resolve, reject)
         }
         timer = this.ports.clock.setTimer(repeat, again)
-        this.#ask(peer, message, question).then(resolve, reject)
+        // The time for which the question has waited on this node is no silence of the peer.
+        this.#ask(peer, message, question, () => { endsAt = this.ports.clock.now() + answer }).then(resolve, reject)
       })
     } finally {
       timer?.cancel()
     }
   }
 
-  async #ask (peer: string, message: Uint8Array, question: number): Promise<void> {
+  /** Asks a peer together with other namespaces, or else alone. `onSent` is called if a shared question leaves. */
+  async #ask (peer: string, message: Uint8Array, question: number, onSent?: () => void): Promise<void> {
+    this.#unanswered++
+    try {
+      await (this.#askTogether(peer, onSent) ?? this.#askAlone(peer, message, question))
+    } finally {
+      this.#unanswered--
+      this.#restIfIdle()
+    }
+  }
+
+  /** Returns undefined if the peer must be asked alone. */
+  #askTogether (peer: string, onSent?: () => void): Promise<void> | undefined {
+    const { clock, silences, slots } = this.ports
+    const { answer, maxDelay } = this.#timings
+    // A roll call gives a peer that has long been silent only a short attempt, and a peer that refuses this node hosts the namespace.
+    if ((silences?.ofPeer(peer) ?? 0) >= answer || this.#refusals.has(peer)) return undefined
+    let sent = { at: clock.now(), question: this.#core!.question }
+    return this.ports.askTogether?.(peer, {
+      timeoutMs: answer,
+      maxDelayMs: maxDelay,
+      onSent: () => {
+        // The answer counts for the roll calls that have begun by now, and for no later one.
+        sent = { at: clock.now(), question: this.#core!.question }
+        silences?.tried(peer, this.#core!.isCallingRoll)
+        onSent?.()
+      }
+    })?.then(async absence => {
+      // This node's view may have changed during the wait.
+      if (absence === undefined) return await this.#askAlone(peer, await this.#answer(() => NOTHING), sent.question)
+      silences?.answered(peer)
+      slots.noteResponse(clock.now() - sent.at)
+      await this.#noteAbsence(peer, sent.question, absence)
+    })
+  }
+
+  async #askAlone (peer: string, message: Uint8Array, question: number): Promise<void> {
     const options = { timeoutMs: this.#timings.answer }
     const askedAt = this.ports.clock.now()
     this.ports.silences?.tried(peer, this.#core?.isCallingRoll === true)
-    this.#unanswered++
     try {
       const view = this.#read(await this.ports.request(peer, message, options))
       this.ports.silences?.answered(peer)
@@ -377,14 +413,15 @@ export class Formation implements AsyncDisposable {
       this.ports.slots.noteResponse(this.ports.clock.now() - askedAt)
       const absence = await this.ports.meet(peer, options)
       this.ports.slots.noteResponse(this.ports.clock.now() - askedAt)
-      // A peer without the namespace needs no newer view. Under load, the second request would double the work that causes it.
-      const running = this.#inflight.get(peer)
-      if (running !== undefined && question === this.#core?.question) running.again = false
-      await this.#run(core => core.absent(this.ports.clock.now(), peer, question, absence))
-    } finally {
-      this.#unanswered--
-      this.#restIfIdle()
+      await this.#noteAbsence(peer, question, absence)
     }
+  }
+
+  async #noteAbsence (peer: string, question: number, absence: Absence): Promise<void> {
+    // A peer without the namespace needs no newer view. Under load, the second request would double the work that causes it.
+    const running = this.#inflight.get(peer)
+    if (running !== undefined && question === this.#core?.question) running.again = false
+    await this.#run(core => core.absent(this.ports.clock.now(), peer, question, absence))
   }
 
   #search (): void {

@@ -1,4 +1,4 @@
-export type { FormationOptions, FormationOutcome, FormationPorts, JoinClaim, SignedJoin } from './types.js'
+export type { FormationOptions, FormationOutcome, FormationPorts, JoinClaim, QuestionOptions, SignedJoin } from './types.js'
 export { Formation } from './formation.js'
 export { FormingSlots } from './forming-slots.js'
 export { genesisEntry } from './genesis.js'

@@ -43,6 +43,14 @@ export type CandidateListener = (peer: string, isNamed: boolean) => void
 
 interface RequestOptions { readonly timeoutMs: number }
 
+/** Options of a question that waits for those of other namespaces. Its timeout begins when it is sent. */
+export interface QuestionOptions extends RequestOptions {
+  /** Longest time that the question may wait on this node, in ms. */
+  readonly maxDelayMs: number
+  /** Called just before the question is sent. */
+  readonly onSent: () => void
+}
+
 /** Everything that formation needs from outside: clock, network, disk and discovery. */
 export interface FormationPorts {
   /** This node. `incarnation` is used for fresh storage only. If a formation record on disk has another one, that one wins. */
@@ -58,6 +66,11 @@ export interface FormationPorts {
   request: (peer: string, message: Uint8Array, options: RequestOptions) => Promise<Uint8Array>
   /** Asks a peer that doesn't host the namespace what it knows about it. */
   meet: (peer: string, options: RequestOptions) => Promise<Absence>
+  /**
+   * Takes the place of `request` and `meet` for a peer that probably doesn't host the namespace, in a request that other namespaces share.
+   * Resolves with undefined if the peer must get a `request` after all. Returns undefined if that is known at once.
+   */
+  readonly askTogether?: (peer: string, options: QuestionOptions) => Promise<Absence | undefined> | undefined
   /** Asks an entry peer which other nodes are connected to it now and want the namespace. */
   witness: (peer: string, options: RequestOptions) => Promise<readonly WitnessedPeer[]>
   /** Announces this node in the DHT and then searches there, for at most `limitMs`. Never rejects. Absent: the DHT is not used. */

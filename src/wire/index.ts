@@ -12,7 +12,7 @@ export type { CommandHandler, CommandServerOptions, CommandServerStats } from '.
 export { CommandStream } from './command/command-stream.js'
 export type { RequestContext } from './command/command-stream.js'
 export type { Dialer } from './stream/dialer.js'
-export { failureOf, MAX_DIGESTS, MAX_WAITS, responseBytes } from './command/commands.js'
+export { failureOf, MAX_DIGESTS, MAX_NAMES, MAX_WAITS, responseBytes } from './command/commands.js'
 export { RequestLostError, UnreachableError } from './stream/errors.js'
 export { DEFAULT_MAX_FRAME_BYTES } from './stream/frames.js'
 export { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol, namespaceTransportProtocol, TRANSPORT_PROTOCOL } from './protocol-names.js'

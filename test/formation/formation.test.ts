@@ -8,7 +8,8 @@ import { FormationView } from '../../src/formation/pb/formation.js'
 import { decodeConfiguration } from '../../src/raft/configuration.js'
 import { ManualClock, quiet } from './clock.js'
 import { generator } from './world.js'
-import type { FormationOptions, FormationOutcome } from '../../src/formation/types.js'
+import type { Absence } from '../../src/formation/pure/core-types.js'
+import type { FormationOptions, FormationOutcome, QuestionOptions } from '../../src/formation/types.js'
 import type { PeerView } from '../../src/formation/pure/view.js'
 
 const auto: FormationOptions = { mode: 'auto', timeout: 10_000, threshold: 0.8 }
@@ -25,6 +26,8 @@ class Mesh implements AsyncDisposable {
   isMute = false
   /** Milliseconds until the response to a request arrives. */
   delay = 0
+  /** If set, questions to bystanders are shared, and wait here until the test sends and answers them. */
+  questions: Array<QuestionOptions & { readonly answer: (absence?: Absence) => void }> | undefined
 
   node (peer: string, options: FormationOptions = auto, disk: Disk = { record: undefined, saves: 0 }, incarnation = `of${peer}`): Node {
     const node = new Node(this, peer, options, disk, incarnation)
@@ -65,6 +68,11 @@ class Node {
         return await new Promise(resolve => { mesh.clock.setTimer(mesh.delay, () => { resolve(response) }) })
       },
       meet: async () => ({ dormant: false, peers: [] }),
+      askTogether: (to, limits) => {
+        const { questions } = mesh
+        if (questions === undefined || !mesh.bystanders.has(to)) return undefined
+        return new Promise(resolve => { questions.push({ ...limits, answer: resolve }) })
+      },
       witness: async () => [],
       onGap: () => {},
       entryPoints: () => [],
@@ -392,5 +400,64 @@ describe('formation messages', () => {
     expect(() => decodeView(new Uint8Array(50).fill(255))).toThrow(MalformedFrameError)
     expect(() => decodeView(new Uint8Array(1 << 18))).toThrow(MalformedFrameError)
     expect(() => decodeView(FormationView.encode({ ...raw(), version: 3 }))).toThrow(ProtocolVersionError)
+  })
+})
+
+describe('a question that several namespaces share', () => {
+  const nobody: Absence = { dormant: false, peers: [] }
+  const brief: FormationOptions = { ...auto, timeout: 2_000 }
+
+  function start (): { node: Node, questions: NonNullable<Mesh['questions']> } {
+    mesh = new Mesh()
+    mesh.bystanders.add('X')
+    const questions = mesh.questions = []
+    return { node: mesh.node('A', brief).run(), questions }
+  }
+
+  it('does not count for a roll call that began after it was sent', async () => {
+    const { node, questions } = start()
+    await mesh.clock.advance(1)
+    questions[0].onSent()
+    await mesh.clock.advance(brief.timeout + 200)
+    const sentBefore = questions.length
+    questions[0].answer(nobody)
+    await mesh.clock.advance(200)
+    expect(node.outcome).toBeUndefined()
+    questions[sentBefore].onSent()
+    questions[sentBefore].answer(nobody)
+    await mesh.clock.advance(200)
+    expect(founded(node).founders).toHaveLength(1)
+    expect(node.requests).toBe(0)
+  })
+
+  it('counts for a roll call that began while it waited on this node', async () => {
+    const { node, questions } = start()
+    await mesh.clock.advance(brief.timeout + 200)
+    questions[0].onSent()
+    questions[0].answer(nobody)
+    await mesh.clock.advance(200)
+    expect(founded(node).founders).toHaveLength(1)
+  })
+
+  it('is followed by a request of its own if it gets no answer for this namespace', async () => {
+    const { node, questions } = start()
+    await mesh.clock.advance(1)
+    questions[0].onSent()
+    questions[0].answer(undefined)
+    await mesh.clock.advance(1)
+    expect(node.requests).toBe(1)
+  })
+
+  it('keeps the node from founding if the peer has a group on disk', async () => {
+    const { node, questions } = start()
+    for (let i = 0; i < 100; i++) {
+      await mesh.clock.advance(100)
+      for (const { onSent, answer } of questions.splice(0)) {
+        onSent()
+        answer({ dormant: true, peers: [] })
+      }
+    }
+    expect(node.outcome).toBeUndefined()
+    expect(node.formation.waitingFor).toContain('has data of a group')
   })
 })

@@ -384,6 +384,15 @@ export const formation = [
       caughtBy: 'test/formation/joiner.test.ts'
     }
   ]),
+  ...inFile('src/formation/formation.ts', [
+    {
+      name: 'old-question-counts',
+      bug: 'A question for several namespaces counts for a roll call that began after it was sent',
+      find: 'this.#noteAbsence(peer, sent.question, absence)',
+      replace: 'this.#noteAbsence(peer, this.#core!.question, absence)',
+      caughtBy: 'test/formation/formation.test.ts'
+    }
+  ]),
   ...inFile('src/formation/pure/core.ts', [
     {
       name: 'founds-without-entry-peers',

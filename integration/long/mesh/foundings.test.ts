@@ -3,6 +3,7 @@ import { runScenario } from '../../support/mesh/scenario.js'
 import type { FoundingTimes } from './founding-time-process.js'
 import type { Entry } from './fresh-entry-process.js'
 import type { Joined } from './join-and-lock.js'
+import type { OtherNodesResult } from './other-nodes-process.js'
 import type { UnsearchedResult } from './unsearched-process.js'
 
 it.for([{ mode: 'expect', seed: 1 }, { mode: 'founders', seed: 2 }])('three more replicas in the mode $mode join their group, which their entry node does not know', async (settings, { signal }) => {
@@ -12,6 +13,19 @@ it.for([{ mode: 'expect', seed: 1 }, { mode: 'founders', seed: 2 }])('three more
 it('60 namespaces form about as fast as one, among 23 nodes', async ({ signal }) => {
   const { usualSeconds, seconds } = await runScenario<FoundingTimes>('founding-time', { nodes: 23, namespaces: 60 }, signal)
   expect(seconds).toBeLessThan(1.5 * usualSeconds)
+})
+
+it('founders ask other nodes about many namespaces at once, and older ones about each', async ({ signal }) => {
+  const namespaces = 30
+  const { groups, requests } = await runScenario<OtherNodesResult>('other-nodes', { others: 10, older: 2, namespaces }, signal)
+  expect(groups).toBe(namespaces)
+  for (const { isOlder, all, shared } of requests) {
+    // Alone, the roll call of each namespace needs two requests.
+    if (isOlder) expect(all).toBeGreaterThanOrEqual(2 * namespaces)
+    else expect(all).toBeLessThan(namespaces)
+    // A founder learns from its first question that a node is older.
+    if (isOlder) expect(shared).toBeLessThanOrEqual(3)
+  }
 })
 
 it.for([0, 5])('a founding waits only once for 10 of 30 nodes that fall silent %i s after its start', async (after, { signal }) => {

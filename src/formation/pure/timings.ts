@@ -14,6 +14,8 @@ export interface FormationTimings {
   readonly answer: number
   /** Time after which a request without a response is sent again. The request or its response may be lost. */
   readonly repeat: number
+  /** Longest time that a question waits for those of other namespaces. It is a small part of every wait for a peer. */
+  readonly maxDelay: number
 }
 
 /**
@@ -31,5 +33,6 @@ export function timingsOf (timeout: number): FormationTimings {
   const interval = Math.min(250, Math.max(20, timeout / 50))
   const patience = Math.min(MAX_PATIENCE, 6 * timeout)
   const answer = Math.max(1_000, patience / 2)
-  return { interval, longestPause: 4 * interval, patience, moment: 4 * interval, overdue: OVERDUE_MS, answer, repeat: answer / 6 }
+  const maxDelay = Math.min(GREETING_MS / 5, patience / 20)
+  return { interval, longestPause: 4 * interval, patience, moment: 4 * interval, overdue: OVERDUE_MS, answer, repeat: answer / 6, maxDelay }
 }

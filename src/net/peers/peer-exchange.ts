@@ -13,12 +13,13 @@ import { KnownGroups } from './known-groups.js'
 import { PresenceChecks } from './presence-checks.js'
 import { KEPT_MS, RendezvousTable } from './rendezvous-table.js'
 import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
+import { digestCount, SharedQuestions } from './shared-questions.js'
 import type { AddressKeeper } from './address-keeper.js'
 import type { RaftComponents } from './raft-components.js'
 import type { RendezvousKey } from './rendezvous-table.js'
 import type { CommandPort, SendOptions } from '../../protocol/requests.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Absence, WitnessedPeer } from '../../formation/index.js'
+import type { Absence, QuestionOptions, WitnessedPeer } from '../../formation/index.js'
 import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
 import type { OrderedStore } from '../../storage/index.js'
 import type { Meet, Met, PeerInfo, Place as DigestInfo, Request } from '../../wire/index.js'
@@ -29,6 +30,11 @@ import type { Connection, PeerId } from '@libp2p/interface'
 const TIMEOUT_MS = 5_000
 /** Changes within this time go to a peer in one request, in ms. */
 const GATHER_MS = 20
+/**
+ * While several namespaces have no group, requests wait for more: by `stepMs` for each further namespace or for each peer, whichever are
+ * fewer, and for at most `maxSteps`. So a single founding and a small mesh, which have little to save, are hardly delayed.
+ */
+const FORMING_GATHER = { stepMs: 8, maxSteps: 32 }
 const RETRY = { minMs: 500, maxMs: 5_000 }
 /** How long a peer that could not be reached is not dialled again because it is named once more, in ms. */
 const REDIAL_MS = 15_000
@@ -64,7 +70,17 @@ interface Stand { readonly presence: Presence, readonly key: EncryptionKey | und
 interface StandWithDigest extends Stand { readonly digest: Uint8Array }
 
 /** One peer, with the changes that it has not been sent yet. */
-interface Contact { readonly id: PeerId, readonly untold: Set<Presence>, isRunning: boolean, isInvited: boolean }
+interface Contact {
+  readonly id: PeerId
+  readonly untold: Set<Presence>
+  isRunning: boolean
+  isInvited: boolean
+  /** The peer has ignored `Meet.forming` since it last connected. */
+  isOlder?: boolean
+}
+
+/** A peer that another one has named. `isNews`: its addresses are new. */
+interface Named { readonly peer: string, readonly isNews: boolean }
 
 export interface PeerExchangeInit {
   readonly components: Pick<RaftComponents, 'connectionManager' | 'events' | 'peerId' | 'peerStore' | 'registrar'>
@@ -90,6 +106,9 @@ export class PeerExchange {
   readonly onDisk: GroupsOnDisk
   readonly #table: RendezvousTable
   readonly #checks: PresenceChecks
+  readonly #questions: SharedQuestions<Presence>
+  /** The namespaces that have no group. */
+  readonly #groupless = new Set<Presence>()
   /** The rendezvous keys of each namespace. */
   readonly #presences = new Map<Presence, readonly RendezvousKey[]>()
   readonly #stands = new Map<RendezvousKey, Stand>()
@@ -123,6 +142,11 @@ export class PeerExchange {
       ask: async (peer, keys) => await this.#hostedBy(peer, keys),
       onLeft: (peer, key) => { this.#table.forget(key, peer) }
     })
+    this.#questions = new SharedQuestions({
+      clock: init.clock,
+      gatherMs: () => this.#formingGatherMs,
+      send: async (peer, presences, timeoutMs) => await this.#askAbout(peer, presences, timeoutMs)
+    })
     // Each running exchange adds a listener.
     setMaxListeners(0, this.#stopping.signal)
   }
@@ -145,6 +169,7 @@ export class PeerExchange {
   async stop (): Promise<void> {
     this.#stopping.abort()
     this.#leftTimer?.cancel()
+    this.#questions.stop()
     this.init.components.events.removeEventListener('self:peer:update', this.#onSelfUpdate)
     if (this.#topology !== undefined) this.init.components.registrar.unregister(this.#topology)
     await this.onDisk.close()
@@ -164,6 +189,8 @@ export class PeerExchange {
     const stands = standsOf(presence)
     this.#presences.set(presence, stands.map(({ digest }) => rendezvousKeyOf(digest)))
     for (const { digest, key } of stands) this.#stands.set(rendezvousKeyOf(digest), { presence, key })
+    if (presence.clusterId() === undefined) this.#groupless.add(presence)
+    else this.#groupless.delete(presence)
     const { namespace, keys } = presence
     if (keys !== undefined && presence.clusterId() !== undefined) this.onDisk.record(namespace, stands.map(({ digest }) => digest))
     for (const peer of this.#contacts.keys()) this.tell(peer, presence)
@@ -174,6 +201,7 @@ export class PeerExchange {
     this.#tellLeftLater()
     this.#forgetStands(presence)
     this.#presences.delete(presence)
+    this.#groupless.delete(presence)
     for (const { untold } of this.#contacts.values()) untold.delete(presence)
   }
 
@@ -265,6 +293,13 @@ export class PeerExchange {
     return { dormant: met?.dormant === true, peers: peers.flatMap(named => named === undefined ? [] : [named.peer]) }
   }
 
+  /** See `FormationPorts.askTogether`. A peer that must be dialled first is asked alone, because the dial decides whether it is gone. */
+  askTogether (peer: string, presence: Presence, options: QuestionOptions): Promise<Absence | undefined> | undefined {
+    const mayHost = this.#presences.get(presence)?.some(key => this.#table.reportOf(key, peer) !== undefined) !== false
+    if (mayHost || !this.isConnected(peer) || this.#contacts.get(peer)?.isOlder === true || this.#stopping.signal.aborted) return undefined
+    return this.#questions.ask(peer, presence, options)
+  }
+
   /**
    * Asks a peer which other nodes are connected to it now and want a namespace. Adds their addresses to the peer store. With an encryption
    * key, it returns only nodes whose report proves that they hold it. The peer itself needs no key.
@@ -293,8 +328,10 @@ export class PeerExchange {
     })
   }
 
-  /** Responds to the request of a peer: remembers where it was, and names the others that were there. */
+  /** Responds to the request of a peer: remembers where it was, and names the others that were there. The caller adds `hosted`. */
   async answer (from: string, { namespace, meet }: Pick<Request, 'namespace'> & { readonly meet: Meet }): Promise<Met> {
+    /** The places that have room for all their peers. */
+    const complete = new Map<DigestInfo, Uint8Array>()
     // Copied, so that the rest of the frame can be freed. The peers that receive the record check its signature.
     const visit = { record: meet.record.slice(0, MAX_RECORD_BYTES), at: this.init.clock.now() }
     const peers = new Map<string, { readonly position: number, readonly info: PeerInfo }>()
@@ -312,14 +349,34 @@ export class PeerExchange {
       const stand = this.#stands.get(key)
       this.#heard(stand, from, meet.reports[i])
       if (stand !== undefined && meet.askBack === true) this.tell(from, stand.presence)
-      return {
+      const info = {
         peers: others.flatMap(({ peer }) => peers.get(peer)?.position ?? []),
         ...(stand === undefined ? {} : { report: this.#report(stand) })
       }
+      if (meet.forming !== undefined && stand === undefined && info.peers.length === others.length) complete.set(info, digest)
+      return info
     })
+    if (meet.forming !== undefined) await this.#noteDormant(complete, meet.forming.names)
     const closed = meet.places.filter((_, i) => infos[i].report === undefined)
-    const dormant = this.known.reportAt(meet.places) !== undefined || await this.onDisk.has(namespace, closed)
+    const dormant = await this.#isDormant(namespace, meet.places, closed)
     return { peers: [...peers.values()].map(({ info }) => info), places: infos, dormant }
+  }
+
+  /** Sets `dormant` of each place. As in a single question, the disk is searched by name only for a namespace without a key. */
+  async #noteDormant (places: ReadonlyMap<DigestInfo, Uint8Array>, names: readonly string[]): Promise<void> {
+    const unkeyed = new Map(names.map(name => [rendezvousKeyOf(rendezvousDigests(name)[0]), name]))
+    // A digest that is repeated costs no further read.
+    const reads = new Map<RendezvousKey, Promise<boolean>>()
+    await Promise.all([...places].map(async ([info, digest]) => {
+      const key = rendezvousKeyOf(digest)
+      if (!reads.has(key)) reads.set(key, this.#isDormant(unkeyed.get(key) ?? '', [digest], [digest]))
+      info.dormant = await reads.get(key)
+    }))
+  }
+
+  /** `closed`: those of the digests at which this node hosts nothing. */
+  async #isDormant (namespace: string, digests: readonly Uint8Array[], closed: readonly Uint8Array[]): Promise<boolean> {
+    return this.known.reportAt(digests) !== undefined || await this.onDisk.has(namespace, closed)
   }
 
   /** A peer has closed the namespaces with these digests. */
@@ -356,7 +413,7 @@ export class PeerExchange {
     if (this.#greeted.has(connection)) return
     this.#greeted.add(connection)
     const peer = connection.remotePeer.toString()
-    this.#contactOf(peer)
+    this.#contactOf(peer).isOlder = false
     for (const presence of this.#presences.keys()) {
       this.tell(peer, presence)
       if (presence.isForming()) presence.onContact(peer)
@@ -381,14 +438,16 @@ export class PeerExchange {
     const { untold } = contact
     const { signal } = this.#stopping
     let failures = 0
-    await pause(this.init.clock, GATHER_MS, signal)
+    await pause(this.init.clock, Math.max(GATHER_MS, this.#formingGatherMs), signal)
     while (untold.size > 0) {
-      const batch = take(untold)
+      const batch = take(untold, MAX_DIGESTS)
+      const isAll = untold.size === 0
       const { isInvited } = contact
       contact.isInvited = false
       try {
         await this.#exchange(peer, batch, isInvited)
         failures = 0
+        if (isAll && untold.size > 0 && this.#formingGatherMs > 0) await pause(this.init.clock, this.#formingGatherMs, signal)
       } catch (error) {
         signal.throwIfAborted()
         this.init.log('%s could not be told about %d namespaces: %s', peer, batch.length, (error as Error).message)
@@ -411,7 +470,46 @@ export class PeerExchange {
     const stands = batch.flatMap(standsOf)
     const meet = { ...await this.#meetAt(stands), ...(askBack ? { askBack } : {}) }
     const met = await this.#ask(peer, meet, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
-    if (met === undefined) return
+    if (met !== undefined) await this.#takeIn(peer, stands, met)
+  }
+
+  get #formingGatherMs (): number {
+    const { stepMs, maxSteps } = FORMING_GATHER
+    return stepMs * Math.max(0, Math.min(this.#groupless.size - 1, this.#contacts.size, maxSteps))
+  }
+
+  /**
+   * Asks a peer about forming namespaces. The answer for one is undefined unless the peer says that it does not host it. The request also
+   * has the changes that the peer has not been sent yet, as far as they fit.
+   */
+  async #askAbout (peer: string, presences: readonly Presence[], timeoutMs: number): Promise<Array<Absence | undefined>> {
+    const asked = [...new Set(presences)].filter(presence => this.#presences.has(presence))
+    const contact = this.#contacts.get(peer)
+    if (contact === undefined || asked.length === 0) return []
+    // An invitation needs a request of its own.
+    const untold = contact.isInvited ? new Set<Presence>() : contact.untold
+    const told = asked.filter(presence => untold.delete(presence))
+    const room = MAX_DIGESTS - asked.reduce((sum, presence) => sum + digestCount(presence), 0)
+    const others = take(untold, room)
+    const stands = [...asked, ...others].flatMap(standsOf)
+    try {
+      const meet = { ...await this.#meetAt(stands), forming: { names: asked.map(({ namespace }) => namespace) } }
+      const met = await this.#ask(peer, meet, '', { timeoutMs, signal: this.#stopping.signal })
+      const named = met === undefined ? [] : await this.#takeIn(peer, stands, met)
+      contact.isOlder = met?.hosted === undefined
+      if (met === undefined) return []
+      return presences.map(presence => {
+        const places = stands.flatMap((stand, i) => stand.presence === presence ? [met.places.at(i)] : [])
+        return met.hosted?.[asked.indexOf(presence)] === 0 ? absenceAt(places, named) : undefined
+      })
+    } catch (error) {
+      for (const presence of [...told, ...others]) if (this.#presences.has(presence)) this.tell(peer, presence)
+      throw error
+    }
+  }
+
+  /** Passes a response on to the namespaces. Returns the peers of `met`, as `#learn` does. */
+  async #takeIn (peer: string, stands: readonly Stand[], met: Met): Promise<Array<Named | undefined>> {
     const infos = met.places.slice(0, stands.length)
     const isHere = (i: number): boolean => this.#presences.has(stands[i].presence)
     // Before anything asynchronous, so that a newer report of the peer is not processed first.
@@ -422,6 +520,7 @@ export class PeerExchange {
       const { presence } = stands[i]
       for (const position of peers) if (named[position] !== undefined) presence.onNamed(named[position].peer, named[position].isNews)
     }
+    return named
   }
 
   async #meetAt (stands: readonly StandWithDigest[]): Promise<Meet> {
@@ -453,7 +552,7 @@ export class PeerExchange {
   }
 
   /** Takes in the addresses of peers that another peer named. Entries that are not valid become undefined. */
-  async #learn (infos: readonly PeerInfo[]): Promise<Array<{ readonly peer: string, readonly isNews: boolean } | undefined>> {
+  async #learn (infos: readonly PeerInfo[]): Promise<Array<Named | undefined>> {
     const { addresses, components, log } = this.init
     return await Promise.all(infos.slice(0, MAX_NAMED).map(async ({ peer, record }) => {
       const id = peerIdOrNone(peer)
@@ -493,13 +592,20 @@ function rendezvousKeyOf (digest: Uint8Array): RendezvousKey {
 
 const digestOf = (key: RendezvousKey): Uint8Array => Buffer.from(key, 'latin1')
 
-/** Removes as many entries as fit into one request. */
-function take (untold: Set<Presence>): Presence[] {
+/** Returns what the places of one namespace say together. Undefined if the peer has not answered in full for one of them. */
+function absenceAt (places: ReadonlyArray<DigestInfo | undefined>, named: ReadonlyArray<Named | undefined>): Absence | undefined {
+  if (places.some(place => place?.dormant === undefined)) return undefined
+  const peers = places.flatMap(place => place?.peers ?? []).flatMap(position => named.at(position)?.peer ?? [])
+  return { dormant: places.some(place => place?.dormant === true), peers: [...new Set(peers)] }
+}
+
+/** Removes as many entries as have `room` digests together. An empty request takes one in any case. */
+function take (untold: Set<Presence>, room: number): Presence[] {
   const batch: Presence[] = []
   let digests = 0
   for (const presence of untold) {
-    digests += presence.keys?.keys.length ?? 1
-    if (digests > MAX_DIGESTS && batch.length > 0) break
+    digests += digestCount(presence)
+    if (digests > room && (batch.length > 0 || room < MAX_DIGESTS)) break
     untold.delete(presence)
     batch.push(presence)
   }

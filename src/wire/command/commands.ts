@@ -27,6 +27,8 @@ export const MAX_WAITS = 512
 
 /** Maximum number of digests in the field `places` of a request. A namespace has one for each of its encryption keys. */
 export const MAX_DIGESTS = 1_024
+/** Maximum number of forming namespaces that one request asks about. Each may cost the receiver a read from its disk. */
+export const MAX_NAMES = 64
 
 /** Maximum number of groups in one request to take over their leadership. */
 const MAX_HANDED_GROUPS = 1_024
@@ -44,7 +46,7 @@ const limits = {
     propose: PROPOSE_LIMITS,
     proposeOnce: PROPOSE_LIMITS,
     updateWaits: { add: MAX_WAITS, cancel: MAX_WAITS },
-    meet: { places: MAX_DIGESTS, reports: MAX_DIGESTS },
+    meet: { places: MAX_DIGESTS, reports: MAX_DIGESTS, forming: { names: MAX_NAMES } },
     findHosts: { places: MAX_DIGESTS },
     stopHosting: { places: MAX_DIGESTS },
     leaderLoad: { groups: MAX_HANDED_GROUPS, chosen: MAX_HANDED_GROUPS }
@@ -75,7 +77,7 @@ const limits = {
  */
 export const COMMAND_LISTS: Lists = {
   1: {
-    16: { 1: {} }, 25: { 4: { 1: {} } }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} },
+    16: { 1: {} }, 25: { 4: { 1: {} } }, 35: { 1: {}, 4: {}, 6: { 1: {} } }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} },
     160: { 1: {} }, 161: { 1: {} }, 10: { 3: { 1: {} }, 5: { 3: {} } }, 170: { 3: { 1: {} }, 5: { 3: {} } }
   },
   2: {
@@ -192,7 +194,7 @@ export function requestBytes (r: Request): number {
   if (r.introduce !== undefined) size += textBytes(r.introduce.peer) + (r.introduce.record?.byteLength ?? 0)
   if (r.dialBack !== undefined) size += textBytes(r.dialBack.peer, r.dialBack.observed ?? '') + r.dialBack.record.byteLength
   if (r.meet !== undefined) {
-    size += r.meet.record.byteLength
+    size += r.meet.record.byteLength + textBytes(...r.meet.forming?.names ?? [])
     for (const bytes of [...r.meet.places, ...r.meet.reports]) size += bytes.byteLength + ELEMENT_BYTES
   }
   const { backupPiece: piece } = r
@@ -237,6 +239,7 @@ export function responseBytes (r: Response): number {
     size += textBytes(p.peer) + p.record.byteLength + (p.report?.byteLength ?? 0) + 20
   }
   for (const { peers, report } of r.met?.places ?? []) size += 2 * ELEMENT_BYTES + 4 * peers.length + (report?.byteLength ?? 0)
+  size += r.met?.hosted?.byteLength ?? 0
   if (r.leaderLoad !== undefined) size += groupsBytes(r.leaderLoad)
   return size + healthBytes(r)
 }

@@ -9,6 +9,7 @@ import { rendezvousDigests } from '../../../src/formation/index.js'
 import { KeyLayout, MemoryOrderedStore, nodeKey, openGroupStorage } from '../../../src/storage/index.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import type { PeerExchangeInit, Presence } from '../../../src/net/peers/peer-exchange.js'
+import type { Absence } from '../../../src/formation/index.js'
 import type { Met, RequestBody } from '../../../src/wire/index.js'
 import type { Connection, Libp2pEvents, Logger, PeerId, Topology } from '@libp2p/interface'
 
@@ -28,6 +29,12 @@ class Mesh {
   readonly cut = new Set<string>()
   /** Peers whose addresses cannot be stored. */
   readonly spoiled = new Set<string>()
+  /** Peers that do not know `Meet.forming`. */
+  readonly older = new Set<string>()
+  /** The namespaces that every node says it hosts, when it is asked by name. */
+  readonly hosted = new Set<string>()
+  /** The names in each request that has some. */
+  readonly names: string[][] = []
   signal: AbortSignal | undefined
   readonly events = new TypedEventEmitter<Libp2pEvents>()
   /** Addresses that a node has got since its start. */
@@ -69,7 +76,10 @@ class Mesh {
             return { id: 1 }
           }
           this.requests.push(body.meet?.places.length ?? 0)
-          return { id: 1, met: await this.nodes.get(to.toString())?.answer(name, body as never) as Met }
+          if (body.meet?.forming !== undefined) this.names.push(body.meet.forming.names)
+          const forming = this.older.has(to.toString()) ? undefined : body.meet?.forming
+          const met = await this.nodes.get(to.toString())?.answer(name, { ...body, meet: { ...body.meet, forming } } as never) as Met
+          return { id: 1, met: { ...met, hosted: forming && Uint8Array.from(forming.names, each => Number(this.hosted.has(each))) } }
         }
       }
     })
@@ -509,5 +519,96 @@ describe('a witness', () => {
       await witness.answer(b.toString(), { namespace: '', meet: { places, reports: [report], record: recordOf(b) } })
       expect(await ask()).toEqual([])
     }
+  })
+})
+
+describe('a question about several forming namespaces', () => {
+  const [a, b, other] = ids
+  const options = { timeoutMs: 5_000, maxDelayMs: 1_000, onSent: () => {} }
+  const record = new Uint8Array(0)
+  const newKeys = (): KeyRing => new KeyRing(generateEncryptionKey())
+
+  /** Returns the node `a`, which has these namespaces, and `b`, which has none. */
+  async function connect (presences: readonly Presence[], store?: MemoryOrderedStore): Promise<[PeerExchange, PeerExchange]> {
+    const [one, two] = [await mesh.add(a), await mesh.add(b, store)]
+    mesh.connect(a, b)
+    for (const each of presences) one.enter(each)
+    return [one, two]
+  }
+
+  async function ask (from: PeerExchange, presences: readonly Presence[]): Promise<Array<Absence | undefined>> {
+    const answers = Promise.all(presences.map(async each => await from.askTogether(b.toString(), each, options)))
+    await mesh.clock.advance(1_000)
+    return await answers
+  }
+
+  it('names the other founders of each namespace under its own key, and tells the peer in the same request', async () => {
+    const keys = newKeys()
+    const presences = [presence('/raft/plain'), presence('/raft/sealed', { keys }), presence('/raft/other-key', { keys: newKeys() })]
+    const [one, two] = await connect(presences)
+    const places = ['/raft/sealed', '/raft/other-key'].flatMap(name => rendezvousDigests(name, keys))
+    await two.answer(other.toString(), { namespace: '', meet: { places, reports: [], record } })
+    expect((await ask(one, presences)).map(absence => absence?.peers)).toEqual([[], [other.toString()], []])
+    expect(mesh.requests).toEqual([3])
+    expect(two.hostsAt('', rendezvousDigests('/raft/plain')).map(({ peer }) => peer)).toEqual([a.toString()])
+  })
+
+  it('says of each namespace what a single question says about the disk', async () => {
+    const [store, keys] = [new MemoryOrderedStore(), newKeys()]
+    const stored = [presence('/raft/plain'), presence('/raft/sealed', { keys }), presence('/raft/other-key', { keys: newKeys() })]
+    await store.batch(stored.map(({ namespace }) => ({ type: 'put', key: new KeyLayout(namespace).identity, value: groupA })), { sync: false })
+    const presences = [...stored, presence('/raft/new')]
+    const [one, two] = await connect(presences, store)
+    for (const name of ['/raft/sealed', '/raft/other-key']) two.onDisk.record(name, rendezvousDigests(name, keys))
+    const answers = await ask(one, presences)
+    expect(answers.map(absence => absence?.dormant)).toEqual([true, true, false, false])
+    expect(answers).toEqual(await Promise.all(presences.map(async each => await one.meet(b.toString(), each, options))))
+  })
+
+  it('gives no answer for a namespace that the peer hosts, with whatever key', async () => {
+    const presences = [presence('/raft/hosted', { keys: newKeys() }), presence('/raft/new')]
+    const [one] = await connect(presences)
+    mesh.hosted.add('/raft/hosted')
+    expect(await ask(one, presences)).toEqual([undefined, { dormant: false, peers: [] }])
+  })
+
+  it('gives no answer for a namespace whose peers did not all fit into the response', async () => {
+    const presences = Array.from({ length: 18 }, (_, i) => presence(`/raft/${i}`))
+    const [one, two] = await connect(presences)
+    for (const [i, { namespace }] of presences.entries()) {
+      const meet = { places: rendezvousDigests(namespace), reports: [], record }
+      for (let n = 0; n < 60; n++) await two.answer(`peer${i}x${n}`, { namespace: '', meet })
+    }
+    expect((await ask(one, presences)).map(absence => absence !== undefined)).toEqual([...Array<boolean>(17).fill(true), false])
+  })
+
+  it('leaves out a namespace that was closed meanwhile, and names none that is only told', async () => {
+    const [closed, open] = [presence('/raft/closed'), presence('/raft/open')]
+    const [one] = await connect([closed, open, presence('/raft/told', { keys: newKeys() })])
+    const answers = ask(one, [closed, open])
+    one.leave(closed)
+    expect(await answers).toEqual([undefined, { dormant: false, peers: [] }])
+    expect(mesh.names).toEqual([['/raft/open']])
+  })
+
+  it('is sent to an older peer only once for each connection', async () => {
+    const presences = [presence('/raft/x')]
+    const [one] = await connect(presences)
+    mesh.older.add(b.toString())
+    expect(await ask(one, presences)).toEqual([undefined])
+    expect(one.askTogether(b.toString(), presences[0], options)).toBeUndefined()
+    mesh.older.clear()
+    mesh.connect(a, b)
+    expect(await ask(one, presences)).toEqual([{ dormant: false, peers: [] }])
+  })
+
+  it('is not sent to a peer that has reported the namespace, or that is not connected', async () => {
+    const [one, two] = await connect([])
+    two.enter(presence('/raft/x'))
+    await mesh.clock.advance(1_000)
+    const [x, y] = [presence('/raft/x'), presence('/raft/y')]
+    for (const each of [x, y]) one.enter(each)
+    expect(one.askTogether(b.toString(), x, options)).toBeUndefined()
+    expect(one.askTogether(other.toString(), y, options)).toBeUndefined()
   })
 })

@@ -247,6 +247,7 @@ export class NamespaceFormation {
         return requireField(response.formation, 'its view of the formation', peerIdOf(peer)).message
       },
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
+      askTogether: (peer, limits) => peers.candidates.isNamed(peer) ? undefined : node.exchange.askTogether(peer, peers, limits),
       witness: async (peer, limits) => await node.exchange.witness(peer, peers, limits),
       search: options.useDht && options.bootstrap.waitForAddresses !== false ? peers.search : undefined,
       onGap: gap => {

@@ -74,7 +74,9 @@ export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions
   'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'self' | 'space'
 >
 
-interface NodeCall { readonly node: ServingNode, readonly peer: string, readonly request: Incoming }
+interface NodeCall {
+  readonly hosts: ReadonlyMap<string, RequestHost>, readonly node: ServingNode, readonly peer: string, readonly request: Incoming
+}
 
 /** A request for a namespace. `by`: the peer whose rights decide. It is not `peer`, the sender, if a member forwarded the request. */
 interface Call {
@@ -135,7 +137,11 @@ const NODE_ROUTES = {
   },
   meet: {
     right: anybody,
-    serve: async ({ node, peer, request: { namespace } }, meet) => ({ met: await node.exchange.answer(peer, { namespace, meet }) })
+    serve: async ({ hosts, node, peer, request: { namespace } }, meet) => {
+      // A node of a pool refuses another key for the pool's name, also if it does not host the directory.
+      const hosted = meet.forming && Uint8Array.from(meet.forming.names, name => Number(hosts.has(name) || node.pools.byName.has(name)))
+      return { met: { ...await node.exchange.answer(peer, { namespace, meet }), hosted } }
+    }
   },
   findHosts: { right: anybody, serve: ({ node, peer }, { places }) => ({ hosts: { peers: node.exchange.hostsAt(peer, places) } }) },
   stopHosting: { right: anybody, serve: ({ node, peer }, { places }) => noted(node.exchange.stoppedHosting(peer, places)) },
@@ -273,7 +279,7 @@ export async function serve (
 ): Promise<Answer> {
   const field = NODE_FIELDS.find(name => request[name] !== undefined)
   if (field !== undefined) {
-    const [route, call] = [NODE_ROUTES[field] as Route<NodeCall, unknown>, { node, peer: from.peer, request }]
+    const [route, call] = [NODE_ROUTES[field] as Route<NodeCall, unknown>, { hosts, node, peer: from.peer, request }]
     route.right(call, request[field])
     return await route.serve(call, request[field])
   }

@@ -7926,6 +7926,7 @@ export interface Meet {
   reports: Uint8Array[]
   askBack?: boolean
   witness?: boolean
+  forming?: Forming
 }
 
 export namespace Meet {
@@ -7965,6 +7966,11 @@ export namespace Meet {
         if (obj.witness != null) {
           w.uint32(760)
           w.bool(obj.witness)
+        }
+
+        if (obj.forming != null) {
+          w.uint32(50)
+          Forming.codec().encode(obj.forming, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -8011,6 +8017,12 @@ export namespace Meet {
               obj.witness = reader.bool()
               break
             }
+            case 6: {
+              obj.forming = Forming.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.forming
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -8034,10 +8046,77 @@ export namespace Meet {
   }
 }
 
+export interface Forming {
+  names: string[]
+}
+
+export namespace Forming {
+  let _codec: Codec<Forming>
+
+  export const codec = (): Codec<Forming> => {
+    if (_codec == null) {
+      _codec = message<Forming>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.names != null && obj.names.length > 0) {
+          for (const value of obj.names) {
+            w.uint32(10)
+            w.string(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          names: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.names != null && obj.names.length === opts.limits.names) {
+                throw new MaxLengthError('Decode error - repeated field "names" had too many elements')
+              }
+
+              obj.names.push(reader.string())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Forming>): Uint8Array {
+    return encodeMessage(obj, Forming.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Forming>): Forming {
+    return decodeMessage(buf, Forming.codec(), opts)
+  }
+}
+
 export interface Met {
   peers: PeerInfo[]
   dormant: boolean
   places: Place[]
+  hosted?: Uint8Array
 }
 
 export namespace Met {
@@ -8067,6 +8146,11 @@ export namespace Met {
             w.uint32(26)
             Place.codec().encode(value, w)
           }
+        }
+
+        if (obj.hosted != null) {
+          w.uint32(34)
+          w.bytes(obj.hosted)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -8109,6 +8193,10 @@ export namespace Met {
               }))
               break
             }
+            case 4: {
+              obj.hosted = reader.bytes()
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -8135,6 +8223,7 @@ export namespace Met {
 export interface Place {
   peers: number[]
   report?: Uint8Array
+  dormant?: boolean
 }
 
 export namespace Place {
@@ -8157,6 +8246,11 @@ export namespace Place {
         if (obj.report != null) {
           w.uint32(18)
           w.bytes(obj.report)
+        }
+
+        if (obj.dormant != null) {
+          w.uint32(24)
+          w.bool(obj.dormant)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -8183,6 +8277,10 @@ export namespace Place {
             }
             case 2: {
               obj.report = reader.bytes()
+              break
+            }
+            case 3: {
+              obj.dormant = reader.bool()
               break
             }
             default: {
