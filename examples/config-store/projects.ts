@@ -95,7 +95,8 @@ export class Projects {
   }
 
   async #open (name: string, bootstrap: BootstrapOptions): Promise<Project> {
-    const cluster = await this.node.join(`${this.list.namespace}/${name}`, { ...this.options, bootstrap })
+    // Optional, so that a new project does not make all servers unready together.
+    const cluster = await this.node.join(`${this.list.namespace}/${name}`, { ...this.options, bootstrap, optional: true })
     return { cluster, session: lastingSession(cluster) }
   }
 }

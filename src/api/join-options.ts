@@ -166,6 +166,7 @@ export interface JoinOptions extends AbortOptions {
   repair?: boolean | undefined
   /**
    * Whether a node may be ready while too few nodes run this namespace, so that a rolling update can add it, drop it and be rolled back.
+   * Set it also for a namespace that the program joins while it serves, such as a tenant's.
    * The namespace still delays the first readiness while its group could serve this node, or while only other nodes have its data. It never
    * ends the readiness. Its calls wait for the group without a limit, also after a restart. Default false.
    */

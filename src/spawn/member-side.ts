@@ -78,7 +78,8 @@ export class MemberSide {
         if (!areSame(before.facts, this.#surroundings.facts)) this.#reporter.outdateAll()
       }
       const [{ links, ...stats }, { roundTrips }] = [this.#stats, this.#surroundings]
-      return { addresses: node.addresses(), bootstrap: node.bootstrap(), wasReady: node.raft.wasReady, stats, links, roundTrips }
+      const { wasReady } = node.raft.readiness
+      return { addresses: node.addresses(), bootstrap: node.bootstrap(), wasReady, stats, links, roundTrips }
     }, { restless: ['links'] })
     this.#passEvents(0, node, NODE_EVENTS)
     return { peerId: node.peerId, opensGroups: node.raft.opensGroups }
@@ -205,7 +206,7 @@ export class MemberSide {
   async readWork (id: number): Promise<Plain<WorkReading>> { return new Plain(await (this.#handle(id) as Cluster)[INTERNALS].readWork()) }
   async objectionsToStop (expected?: Expected): Promise<Objection[]> { return await this.#node.raft[INTERNALS].objectionsToStop(expected) }
   /** The probes of the application and of `serveHttp` share one first readiness. */
-  noteReady (): void { this.#node.raft.wasReady = true }
+  noteReady (): void { this.#node.raft.readiness.wasReady = true }
   beginDrain (ms: number): void { this.#node.raft[INTERNALS].beginDrain(ms) }
 
   /** The node has no work of its own. It counts that of the application, which has ended when `whenEnded` resolves. */

@@ -17,6 +17,7 @@ import { runBeforeStop } from '../node/service/before-stop.js'
 import { NodeBase } from '../node/service/node-base.js'
 import { NodeLogger } from '../node/service/node-logger.js'
 import { NOT_JOINED, SHUTTING_DOWN, whyNotReady } from '../node/service/node-readiness.js'
+import { ReadinessRecord } from '../node/service/readiness-record.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
 import { Calls, UNTIL_SILENT } from './calls.js'
 import { notStarted } from './child-command.js'
@@ -75,12 +76,13 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   readonly #refused = new RefusedOpens()
   readonly #deleted = new Set<string>()
   readonly #work = new RunningWork()
+  /** The probes of the application. The child has a record of those of `serveHttp`. */
+  readonly #readiness = new ReadinessRecord(systemClock, message => { this.logger.warn(message, 'readiness') })
   #lastId = 0
   #namespacesVersion = 0
   #drained: Promise<Drained> | undefined
   #hasEnded = false
   #opensGroups = false
-  #wasReady = false
 
   private constructor (private readonly child: Child, private readonly logger: NodeLogger) {
     super(logger.forComponent('raft:node'))
@@ -138,6 +140,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
     const isOptional = options?.optional === true
+    const endsReadiness = !isOptional && this.#readiness.hasLasted
     this.#joining.set(id, { namespace, isOptional })
     this.#refused.forget(namespace)
     const followed = this.#follow()
@@ -148,6 +151,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       throw error
     })
     this.#joining.delete(id)
+    if (endsReadiness) this.#readiness.warnOfJoin(namespace)
     const cluster = entry.cluster = this.#makeCluster(id, namespace, facts, known)
     systemClock.setImmediate(() => {
       const { early = [] } = entry
@@ -224,7 +228,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   #whyNotReady (expected: Expected | undefined): readonly Unreadiness[] {
     if (this.#hasEnded) return [{ why: this.failure?.message ?? SHUTTING_DOWN }]
     if (this.child.isSilent) return [{ why: SILENT }]
-    const wasReady = this.#wasReady || this.#report.wasReady
+    const wasReady = this.#readiness.wasReady || this.#report.wasReady
     const joining = [...this.#joining.values()]
       .filter(({ namespace, isOptional }) => !this.#joined.has(namespace) && !(isOptional && wasReady))
     const facts = { isStopping: this.isStopping, opensGroups: this.#opensGroups, isDiskStalled: this.#report.stats.diskStalled === true }
@@ -232,10 +236,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       ...joining.map(({ namespace }) => ({ namespace, why: NOT_JOINED })),
       ...whyNotReady({ ...facts, wasReady, expected, refused: this.#refused.names, raft: this, pools: this.#pools })
     ]
-    if (reasons.length === 0 && !wasReady) {
-      this.#wasReady = true
-      this.#calls.tell('noteReady')
-    }
+    this.#readiness.noteProbe(reasons.length === 0)
+    if (reasons.length === 0 && !wasReady) this.#calls.tell('noteReady')
     return reasons
   }
 

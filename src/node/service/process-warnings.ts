@@ -30,6 +30,7 @@ const CODES = {
   dht: 'RAFTMESH_DHT',
   split: 'RAFTMESH_SPLIT',
   founders: 'RAFTMESH_FEW_FOUNDERS',
+  readiness: 'RAFTMESH_READINESS',
   machine: 'RAFTMESH_STATE_MACHINE',
   skipped: 'RAFTMESH_COMMANDS_SKIPPED',
   waiting: 'RAFTMESH_WAITING',

@@ -46,6 +46,7 @@ import { objectionsToStop } from './safe-to-stop.js'
 import { probeVoters } from './silent-voters.js'
 import { findSkipped } from './optional-groups.js'
 import { OpenWarning } from './open-warning.js'
+import { ReadinessRecord } from './readiness-record.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { hasAnyGroup } from '../restore/stored-groups.js'
 import { signOwnJoin } from '../../net/peers/own-join.js'
@@ -128,8 +129,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly #openWarning = new OpenWarning()
   /** False for a node without a data directory, and for a relay whose directory had no group at its start. */
   opensGroups = false
-  /** Whether a probe has found the node ready since its start. */
-  wasReady = false
+  readonly readiness = new ReadinessRecord(systemClock, message => { this.components.logger.warn(message, 'readiness') })
   #started = false
   /** Whether the node's stop has begun. It may hand over its copies for a long time before libp2p stops this service. */
   #isStopAnnounced = false
@@ -172,9 +172,9 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     whyNotReady: expected => {
       const reasons = whyNotReady({
         raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.opensGroups,
-        isDiskStalled: this.isDiskStalled, wasReady: this.wasReady, refused: this.#refused.names, expected
+        isDiskStalled: this.isDiskStalled, wasReady: this.readiness.wasReady, refused: this.#refused.names, expected
       })
-      this.wasReady ||= reasons.length === 0
+      this.readiness.noteProbe(reasons.length === 0)
       return reasons
     },
     objectionsToStop: async expected => {
@@ -202,7 +202,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     if (this.running !== undefined) return
     this.#work = new RunningWork()
     this.#drained = undefined
-    this.wasReady = false
+    this.readiness.reset()
     this.#failedJoins.clear()
     try {
       const store = await this.#openStore()
@@ -373,6 +373,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       throw new InvalidArgumentError(`This node hosts ${namespace} already: ` +
         'use the Cluster of the first join, or close it before joining again')
     }
+    const endsReadiness = !resolved.isOptional && !this.pools.manages(namespace) && this.readiness.hasLasted
     const host: NamespaceHost = new NamespaceHost(namespace, resolved, node, () => {
       this.#hosts.delete(namespace)
       this.#namespacesVersion++
@@ -406,6 +407,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       if (this.pools.contains(namespace)) this.#isLoading.delete(namespace)
       else this.#isLoading.set(namespace, false)
     }
+    if (endsReadiness) this.readiness.warnOfJoin(namespace)
     host.formation.openEvents()
     return host.cluster
   }
