@@ -41,4 +41,14 @@ export interface Compacted {
   readonly bytesBefore: number
   /** Its size afterwards. */
   readonly bytesAfter: number
+  /**
+   * The part of `bytesAfter` that long reads still keep on the disk, such as a backup or a snapshot for a slow member. The node frees it
+   * by itself when they have ended. Absent if there is none.
+   */
+  readonly held?: {
+    /** Size of the old files. */
+    readonly bytes: number
+    /** The namespaces that are being read. A read keeps the old files of all namespaces. */
+    readonly namespaces: string[]
+  } | undefined
 }

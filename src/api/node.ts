@@ -406,6 +406,7 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
   /**
    * Frees the disk space of deleted data on this node now, in all namespaces that it has joined. The node does the same by itself within a
    * few minutes. Reads and writes go on meanwhile, and the history for watches stays. To delete history, use `cluster.compact`.
+   * It does not wait for a long read that keeps old files: see {@link Compacted.held}.
    *
    * @throws InvalidArgumentError on a node without `dataDir`; ClosedError if the node stops meanwhile
    */

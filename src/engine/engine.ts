@@ -158,6 +158,13 @@ export class Engine implements GroupHost {
 
   groups (): GroupHandle[] { return [...this.#groups.values()] }
 
+  /** Ends the outgoing stream with the oldest view of the store. Its member gets a new one. Resolves with false if there is none. */
+  async endOldestStream (reason: Error): Promise<boolean> {
+    const oldest = [...this.keepingStreams].sort((a, b) => a.openedAt - b.openedAt).at(0)
+    await oldest?.release(reason)
+    return oldest !== undefined
+  }
+
   /** Returns the size of the entries of all groups that will take more disk space than they have now. */
   pendingBytes (): number {
     let bytes = 0

@@ -1,16 +1,18 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { raceSignal } from 'race-signal'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { execute, parseCommand } from '../../../src/cli/args.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode, DiskFullError, NotAuthorizedError } from '../../../src/index.js'
 import { directoryBytes } from '../../../src/storage/index.js'
+import { KeyLayout } from '../../../src/storage/keys.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { SpaceOverrides } from '../../../src/api/options.js'
 import type { Parsed } from '../../../src/cli/command.js'
 import type { Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../../../src/index.js'
+import type { RaftService } from '../../../src/node/service/raft-service.js'
 
 const MB = 1e6
 const NAMESPACE = '/raft/space'
@@ -78,6 +80,28 @@ describe('the space of deleted data', () => {
     expect(JSON.parse(err[0])).toHaveProperty('phase')
     expect(Buffer.from(await cluster.get('kept') ?? [])).toEqual(kept)
   }, 120_000)
+
+  it('waits for no read of another namespace, and the call, the command and the route say what that holds', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    const [node] = nodes.all
+    const [cluster, slow] = await Promise.all([NAMESPACE, '/raft/slow'].map(async name => await node.join(name, ALONE)))
+    await slow.set('a', '1')
+    await inTens(50, async i => await cluster.set(`big/${i}`, value()))
+    await node.compact()
+    const view = (node.raft as RaftService).running?.store?.store.snapshot([new KeyLayout('/raft/slow').all])
+    await cluster.compact((await cluster.deleteRange({ prefix: 'big/' })).revision)
+    const held = { bytes: expect.toSatisfy((bytes: number) => bytes > 2 * MB), namespaces: expect.arrayContaining(['/raft/slow']) }
+    await vi.waitFor(async () => { expect(await node.compact()).toMatchObject({ held }) }, wait)
+    const data = join(nodes.directory, 'a')
+    expect(JSON.parse((await command('compact', '--data', data, '--json')).out[0])).toMatchObject({ held })
+    expect((await command('compact', '--data', data)).out[0]).toMatch(/MB of that will be freed when the running reads of .*\/raft\/slow/)
+    const secret = randomBytes(16).toString('hex')
+    await using http = await serveHttp(node, { secret })
+    const response = await fetch(new URL('/v1/compact', http.url), { method: 'POST', headers: { authorization: `Bearer ${secret}` } })
+    expect(await response.json()).toMatchObject({ held })
+    await view?.close()
+    expect((await node.compact()).bytesAfter).toBeLessThan(3 * MB)
+  }, 60_000)
 })
 
 describe('three nodes', () => {

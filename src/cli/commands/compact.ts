@@ -20,12 +20,18 @@ async function compact (parsed: Parsed, { signal, output }: RunContext): Promise
     if (phase !== '' && line !== shown) output.err(shown = line)
     await pause(POLL_MS, undefined, { signal })
   }
-  const { bytesBefore, bytesAfter, error } = state
+  const { bytesBefore, bytesAfter, held, error } = state
   if (error !== undefined) throw new UnavailableError(`The compaction did not finish: ${error}`)
   if (bytesBefore === 0) throw new UnavailableError('The node has restarted during the compaction: run this command again')
   const text = `the data directory had ${megabytes(bytesBefore)}, and has ${megabytes(bytesAfter)} now`
-  output.out(json ? toJson({ bytesBefore, bytesAfter }) : text)
+  output.out(json ? toJson({ bytesBefore, bytesAfter, ...held && { held } }) : text + describeHeld(held))
   return 0
+}
+
+function describeHeld (held: CompactionState['held']): string {
+  if (held === undefined) return ''
+  const of = held.namespaces.length === 0 ? '' : ` of ${held.namespaces.join(', ')}`
+  return `. ${megabytes(held.bytes)} of that will be freed when the running reads${of} have ended`
 }
 
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`

@@ -37,6 +37,7 @@ export interface OutgoingStreamInit {
 export class OutgoingStream implements OutgoingSnapshot {
   readonly isStreamed = true
   readonly manifest: SnapshotManifest
+  readonly openedAt: number
   readonly #init: OutgoingStreamInit
   readonly #source: AsyncGenerator<CompressedChunk>
   readonly #tally = new ChunkTally()
@@ -45,9 +46,11 @@ export class OutgoingStream implements OutgoingSnapshot {
   #reading: Promise<void> | undefined
   #idleTimer: Timer | undefined
   #endedBy: Error | undefined
+  #closing: Promise<void> | undefined
 
   constructor (init: OutgoingStreamInit) {
     this.#init = init
+    this.openedAt = init.clock.now()
     this.manifest = { meta: init.meta, id: init.id, chunks: 0, storedBytes: 0, bytes: 0, digest: this.#tally.digest() }
     this.#source = readAhead(compressChunks(rechunk(init.view.source)))
     this.#restartIdleTimer()
@@ -76,7 +79,14 @@ export class OutgoingStream implements OutgoingSnapshot {
     this.#idleTimer?.cancel()
     this.#kept = []
     this.#init.keeping.delete(this)
-    this.#init.onEnd(this.#source.return(undefined).then(() => {}).finally(this.#init.view.close))
+    this.#closing = this.#source.return(undefined).then(() => {}).finally(this.#init.view.close)
+    this.#init.onEnd(this.#closing)
+  }
+
+  /** Closes the stream, and resolves when its view keeps no files any more. `onEnd` gets the error of that. */
+  async release (reason: Error): Promise<void> {
+    this.close(reason)
+    await Promise.allSettled([this.#closing])
   }
 
   /** Returns undefined after the last chunk. */

@@ -105,7 +105,14 @@ export const statusEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Free the disk space of deleted data on this node now. The response comes when it is done',
     admin: true,
-    answers: { 200: { description: 'Sizes of the data directory', body: z.object({ bytesBefore: z.int(), bytesAfter: z.int() }) } },
+    answers: {
+      200: {
+        description: 'Sizes of the data directory. `held` is the part that long reads of these namespaces keep until they end',
+        body: z.object({
+          bytesBefore: z.int(), bytesAfter: z.int(), held: z.object({ bytes: z.int(), namespaces: z.array(z.string()) }).optional()
+        })
+      }
+    },
     handle: async ({ context: { node }, signal }) => await node.raft.compact({ signal })
   }),
   nodeEndpoint({

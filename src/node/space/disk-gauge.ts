@@ -74,6 +74,15 @@ export class DiskGauge {
     return this.#size === undefined || this.reserveBytes === 0 ? Infinity : this.#size.freeBytes - this.reserveBytes * LAST_PART
   }
 
+  /** The space that may be filled before `state` gets worse. */
+  get headroom (): number {
+    if (this.room === Infinity) return Infinity
+    return Math.max(0, this.#state === 'ok' ? (this.usableBytes ?? 0) - this.reserveBytes : this.room - this.#heldBytes)
+  }
+
+  /** The space that must be freed before `state` is `ok`. */
+  get missingBytes (): number { return Math.max(0, this.reserveBytes - (this.usableBytes ?? Infinity)) }
+
   /**
    * Returns whether there is room left after all entries that were admitted before, and counts these if so. They need not fit themselves,
    * or a node could refuse entries for ever without being `full`.

@@ -57,7 +57,9 @@ export class NodeSpace {
       ...disk, clock, log, pendingBytes: () => engine.pendingBytes(), onChange: () => { this.#changed() }
     })
     this.reports = new SpaceReports({ ...init, gauge })
-    this.#reclaimer = new Reclaimer({ ...disk, clock, random, log, groups: () => engine.groups(), isShort: () => gauge.state !== 'ok' })
+    this.#reclaimer = new Reclaimer({
+      ...disk, clock, random, log, gauge, groups: () => engine.groups(), endOldestStream: reason => engine.endOldestStream(reason)
+    })
     // The gauge's own rounds report a disk that cannot be measured.
     const measure = async (): Promise<void> => { if (gauge.room < Infinity) await gauge.measure() }
     const reclaim = async (): Promise<void> => {

@@ -1,25 +1,24 @@
 import { setMaxListeners } from 'node:events'
 import { Repeater } from '../../base/async/repeater.js'
-import { pause } from '../../base/async/signals.js'
+import { pause, untilSettled } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { ClosedError, messageOf } from '../../errors.js'
+import { RewriteRoom } from './rewrite-room.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { Log } from '../../base/log.js'
 import type { Compacted, CompactProgress } from '../../api/api.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { NodeStore } from '../../storage/index.js'
+import type { RewriteRoomInit } from './rewrite-room.js'
 
 type Group = Pick<GroupHandle, 'namespace' | 'shrinkLog' | 'usage'>
 
-export interface ReclaimerInit {
+export interface ReclaimerInit extends RewriteRoomInit {
   readonly clock: Clock
   readonly random: () => number
-  readonly log: Log
   readonly groups: () => readonly Group[]
-  readonly store: Pick<NodeStore['store'], 'compactGarbage' | 'failure' | 'findGarbage' | 'journalUsage' | 'releaseFiles' | 'shrinkJournal'>
+  readonly store: RewriteRoomInit['store'] &
+    Pick<NodeStore['store'], 'compactGarbage' | 'failure' | 'findGarbage' | 'journalUsage' | 'shrinkJournal'>
   readonly directoryBytes: () => Promise<number>
-  /** Whether the disk is short of space. Rounds are then frequent and thorough. */
-  readonly isShort: () => boolean
   /** Time between two rounds. Default 30 s. */
   readonly roundMs?: number | undefined
 }
@@ -45,6 +44,8 @@ const LEAST_JOURNAL_WASTE = 2 << 20
 const QUIET_ROUNDS = 4
 /** Number of logs that shrink at the same time. They share their syncs. */
 const LOGS_AT_ONCE = 32
+/** Longest wait for one log. It may take for ever, because it needs a snapshot of a state machine that hangs. */
+const LOG_WAIT_MS = 30_000
 /** Rate of the compactions that nobody waits for. */
 const BYTES_PER_MS = (16 << 20) / 1_000
 /** A search for garbage that found none is followed by a pause of this many times its duration, and of at most this many rounds. */
@@ -57,6 +58,9 @@ const PASSES = 3
 export class Reclaimer {
   readonly #repeater: Repeater
   readonly #turn = new TaskLimit(1)
+  readonly #room: RewriteRoom
+  /** The groups whose logs are being shrunk. */
+  readonly #shrinking = new Set<Group>()
   /**
    * The applied index of each group in the last round. Later entries are recent, and a member that is a little behind may need them.
    * `quietRounds`: for how many rounds that index has stayed the same.
@@ -70,18 +74,22 @@ export class Reclaimer {
   #isFirst = true
 
   constructor (private readonly init: ReclaimerInit) {
+    this.#room = new RewriteRoom(init)
     this.#repeater = new Repeater(init.clock, async ({ signal }) => {
       if (init.store.failure !== undefined) return Infinity
       // A node that starts has other work.
-      if (!this.#isFirst) await this.#turn.run(async () => { await this.#reclaim({ urgent: init.isShort(), now: false, signal }) }, signal)
+      if (!this.#isFirst) await this.#turn.run(async () => { await this.#reclaim({ urgent: this.#isShort, now: false, signal }) }, signal)
       this.#isFirst = false
       this.#directoryBytes = await init.directoryBytes()
-      return this.#roundMs / (init.isShort() ? URGENT_PACE : 1)
+      return this.#roundMs / (this.#isShort ? URGENT_PACE : 1)
     }, error => { init.log.error('could not free disk space, and will try again: %s', messageOf(error)) }, this.#roundMs)
   }
 
   /** Size of the data directory after the last round. */
   get directoryBytes (): number { return this.#directoryBytes }
+
+  /** Whether the disk is short of space. Rounds are then frequent and thorough. */
+  get #isShort (): boolean { return this.init.gauge.state !== 'ok' }
 
   get #roundMs (): number { return this.init.roundMs ?? ROUND_MS }
 
@@ -100,8 +108,11 @@ export class Reclaimer {
     this.#waiting++
     try {
       const bytesBefore = await directoryBytes()
-      await this.#turn.run(async () => { await this.#reclaim({ urgent: true, now: true, signal, onProgress }) }, signal)
-      return { bytesBefore, bytesAfter: this.#directoryBytes = await directoryBytes() }
+      const held = await this.#turn.run(async () => {
+        await this.#reclaim({ urgent: true, now: true, signal, onProgress })
+        return await this.#room.release(signal)
+      }, signal)
+      return { bytesBefore, bytesAfter: this.#directoryBytes = await directoryBytes(), ...held && { held } }
     } finally {
       this.#waiting--
     }
@@ -127,7 +138,7 @@ export class Reclaimer {
   }
 
   async #shrinkLogs ({ urgent, now, signal, onProgress }: Round): Promise<void> {
-    const logs = this.init.groups().map(group => {
+    const logs = this.init.groups().filter(group => !this.#shrinking.has(group)).map(group => {
       const { bytes, appliedIndex, durableIndex } = group.usage()
       const mark = this.#marks.get(group)
       const quietRounds = mark?.appliedIndex === appliedIndex ? mark.quietRounds + 1 : 0
@@ -146,12 +157,13 @@ export class Reclaimer {
       signal.throwIfAborted()
       onProgress?.({ phase: 'logs', done, total: due.length })
       await Promise.all(due.slice(done, done + LOGS_AT_ONCE).map(async ({ group, upTo }) => {
-        await group.shrinkLog({ upTo, urgent, signal }).catch((error: unknown) => {
+        this.#shrinking.add(group)
+        await untilSettled(this.init.clock, LOG_WAIT_MS, group.shrinkLog({ upTo, urgent, signal }).catch((error: unknown) => {
           if (signal.aborted || error instanceof ClosedError) return
           // The other groups can still free their space.
           this.init.log.error('could not shrink the log of %s: %s', group.namespace, messageOf(error))
           failures.push(error)
-        })
+        }).finally(() => { this.#shrinking.delete(group) }))
       }))
     }
     signal.throwIfAborted()
@@ -174,6 +186,7 @@ export class Reclaimer {
   async #compactTables ({ urgent, now, signal, onProgress }: Round): Promise<boolean> {
     const { clock, random, store } = this.init
     await store.releaseFiles({ slackBytes: now ? 0 : SLACK_BYTES / (urgent ? URGENT_PACE : 1), signal })
+    await this.#room.make(0, signal)
     const startedAt = clock.now()
     if (!now && startedAt < this.#searchAt) return false
     const ranges = await store.findGarbage({ thorough: urgent, random, signal })
@@ -185,6 +198,7 @@ export class Reclaimer {
     for (const [done, range] of ranges.entries()) {
       // The logs must not wait for a large database. The next search finds the other ranges again.
       if (!now && (this.#waiting > 0 || clock.now() > endsAt)) break
+      if (!await this.#room.make(range.bytes, signal)) break
       onProgress?.({ phase: 'tables', done, total: ranges.length })
       const nextAt = clock.now() + range.bytes / BYTES_PER_MS
       await store.compactGarbage(range, { signal })

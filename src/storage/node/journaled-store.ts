@@ -9,6 +9,7 @@ import { encodeOps, NO_CHANGE, readRecord, RECORD_HEADER, writeRecordHeader } fr
 import { isLogOnly, isOfLog, mayHaveLog, nodeKey } from '../keys.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { GarbageOptions, GarbageRange } from './garbage.js'
+import type { HeldFiles } from './open-reads.js'
 import type { Journal, JournalUsage } from './journal/journal.js'
 import type { LevelOrderedStore } from './level-store.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
@@ -185,6 +186,8 @@ export class JournaledStore implements OrderedStore {
   }
 
   async releaseFiles (options: { slackBytes: number, signal: AbortSignal }): Promise<void> { await this.level.releaseFiles(options) }
+
+  async heldFiles (options: { signal: AbortSignal }): Promise<HeldFiles | undefined> { return await this.level.heldFiles(options) }
 
   /** Estimates the free space that the store needs for a moment to rewrite its files. 0 if it writes nothing any more. */
   async workingBytes (): Promise<number> {

@@ -23,6 +23,7 @@ import type { GarbageOptions, GarbageRange } from './garbage.js'
 import type { LevelBatch } from './level-batch.js'
 import type { DamagedRows } from './level-files/damaged-rows.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
+import type { HeldFiles } from './open-reads.js'
 import type { PageReader, RootLevel } from './level-iterators.js'
 import type { SnapshotOption } from './whole-snapshot.js'
 
@@ -232,7 +233,7 @@ export class LevelOrderedStore implements OrderedStore {
   /** Returns the pages of an iterator, and closes it. */
   async * #read (iterator: PageReader, options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     const { keysOnly, signal } = options
-    const ended = this.#reads.begin()
+    const ended = this.#reads.begin(options.gte)
     const failed = (error: unknown): never => { throw this.#readError(error, options) }
     /** Whether the caller has a page, and has not asked for the next. */
     let mayEnd = false
@@ -277,7 +278,7 @@ export class LevelOrderedStore implements OrderedStore {
   snapshot (ranges: readonly ByteRange[]): StoreSnapshot {
     this.#assertOpen()
     const iterators = openIterators(this.#level, ranges)
-    const ended = this.#reads.begin()
+    const ended = this.#reads.begin(ranges.at(0)?.gte)
     return new RangeSnapshot(ranges.map((range, i) => ({ ...range, pages: this.#read(iterators[i], range) })), async () => {
       await Promise.all(iterators.map(async iterator => { await iterator.close() })).finally(ended)
     })
@@ -308,11 +309,12 @@ export class LevelOrderedStore implements OrderedStore {
     return found
   }
 
-  /** Compacts a range once. Unlike `compact`, it is cheap, and does not promise that every old value is gone. */
+  /**
+   * Compacts a range once. Unlike `compact`, it is cheap, and does not promise that every old value is gone. It waits for no open read:
+   * such a read keeps the old files, and {@link releaseFiles} deletes them after its end.
+   */
   async compactGarbage (range: GarbageRange, { signal }: { signal: AbortSignal }): Promise<void> {
     const level = this.#erasable(signal)
-    // An open read would keep the old files.
-    await level.readsEnded()
     // LevelDB rewrites a file of its deepest level only if a key in it comes down from above.
     await Promise.all(range.witnesses.map(level.touch))
     await level.compactRange(range)
@@ -324,11 +326,22 @@ export class LevelOrderedStore implements OrderedStore {
    */
   async releaseFiles ({ slackBytes, signal }: { slackBytes: number, signal: AbortSignal }): Promise<void> {
     const level = this.#erasable(signal)
-    const inUse = new Set(parseTables(level.listTables()).map(({ number }) => number))
-    const isSpare = (name: string): boolean => /^\d+\.(log|ldb)$/.test(name) && !inUse.has(parseInt(name))
-    if (await directoryBytes(this.#level.location, isSpare) <= slackBytes) return
+    if (await this.#bytesBesideTables(level, /^\d+\.(log|ldb)$/) <= slackBytes) return
     await level.compactRange(EMPTY_RANGE)
     this.#writes++
+  }
+
+  /** Returns the tables that only open reads keep on the disk, or undefined if there are none. Call {@link releaseFiles} first. */
+  async heldFiles ({ signal }: { signal: AbortSignal }): Promise<HeldFiles | undefined> {
+    const bytes = this.#reads.isEmpty ? 0 : await this.#bytesBesideTables(this.#erasable(signal), /^\d+\.ldb$/)
+    if (bytes === 0 || this.#reads.isEmpty) return undefined
+    return { bytes, namespaces: [...new Set(this.#reads.starts.flatMap(gte => namespaceOf({ gte, lt: gte }) ?? []))].sort() }
+  }
+
+  /** Returns the size of the files with such names, without the tables that LevelDB uses now. */
+  async #bytesBesideTables (level: ErasableLevel, names: RegExp): Promise<number> {
+    const inUse = new Set(parseTables(level.listTables()).map(({ number }) => number))
+    return await directoryBytes(this.#level.location, name => names.test(name) && !inUse.has(parseInt(name)))
   }
 
   /**

@@ -90,6 +90,16 @@ describe('a streamed snapshot', () => {
     expect([...await group.stored('c'), ...await group.stored(group.leader.node.peer)]).toEqual([])
   })
 
+  it('releases its view when the node needs the space, and begins again', async () => {
+    const group = await behind()
+    const { engine } = group.leader.node
+    await group.join(async () => {
+      expect([await engine.endOldestStream(new Error('no room')), group.views.closed]).toEqual([true, 1])
+    })
+    await group.caughtUp()
+    expect([group.views, await engine.endOldestStream(new Error('no room'))]).toEqual([{ opened: 2, closed: 2 }, false])
+  })
+
   it('is not used while the group may have older members', async () => {
     const group = await behind({ commandSet: NEEDED_SETS.streamedSnapshots - 1 })
     await group.join()

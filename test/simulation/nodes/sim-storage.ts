@@ -18,6 +18,7 @@ const NO_FILES: DataDisk['store'] = {
   journalUsage: { fileBytes: 0, liveBytes: 0, writtenBytes: 0 },
   shrinkJournal: async () => {},
   releaseFiles: async () => {},
+  heldFiles: async () => undefined,
   findGarbage: async () => [],
   compactGarbage: async () => {}
 }

@@ -11923,6 +11923,7 @@ export interface CompactionState {
   bytesBefore: number
   bytesAfter: number
   error?: string
+  held?: HeldSpace
 }
 
 export namespace CompactionState {
@@ -11968,6 +11969,11 @@ export namespace CompactionState {
         if (obj.error != null) {
           w.uint32(58)
           w.string(obj.error)
+        }
+
+        if (obj.held != null) {
+          w.uint32(66)
+          HeldSpace.codec().encode(obj.held, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -12017,6 +12023,12 @@ export namespace CompactionState {
               obj.error = reader.string()
               break
             }
+            case 8: {
+              obj.held = HeldSpace.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.held
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -12037,6 +12049,83 @@ export namespace CompactionState {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CompactionState>): CompactionState {
     return decodeMessage(buf, CompactionState.codec(), opts)
+  }
+}
+
+export interface HeldSpace {
+  bytes: number
+  namespaces: string[]
+}
+
+export namespace HeldSpace {
+  let _codec: Codec<HeldSpace>
+
+  export const codec = (): Codec<HeldSpace> => {
+    if (_codec == null) {
+      _codec = message<HeldSpace>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.bytes != null && obj.bytes !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.bytes)
+        }
+
+        if (obj.namespaces != null && obj.namespaces.length > 0) {
+          for (const value of obj.namespaces) {
+            w.uint32(18)
+            w.string(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          bytes: 0,
+          namespaces: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.bytes = reader.uint64Number()
+              break
+            }
+            case 2: {
+              if (opts.limits?.namespaces != null && obj.namespaces.length === opts.limits.namespaces) {
+                throw new MaxLengthError('Decode error - repeated field "namespaces" had too many elements')
+              }
+
+              obj.namespaces.push(reader.string())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<HeldSpace>): Uint8Array {
+    return encodeMessage(obj, HeldSpace.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HeldSpace>): HeldSpace {
+    return decodeMessage(buf, HeldSpace.codec(), opts)
   }
 }
 
