@@ -1,6 +1,7 @@
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { DiskFullError, messageOf, StoreCorruptError, UnavailableError } from '../../errors.js'
-import { isMember } from '../../raft/configuration.js'
+import { isMember, isVoter } from '../../raft/configuration.js'
+import { isQuorum } from '../../raft/quorum.js'
 import { MemberStreams } from '../snapshots/member-streams.js'
 import { noRoomError, SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
@@ -310,6 +311,12 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   hasMember (member: MemberId): boolean { return isMember(this.#parts.core.status().configuration, member) }
+
+  waitsFor (member: MemberId): boolean {
+    const { configuration, progress } = this.#parts.core.status()
+    const following = progress.filter(({ recentlyActive, state }) => recentlyActive && state !== 'snapshot').map(each => each.member)
+    return isVoter(configuration, member) && !isQuorum(configuration, id => id === this.self || following.includes(id))
+  }
 
   snapshotSent (member: MemberId, index: number): void { this.#parts.group.run(core => { core.snapshotSent(member, index) }) }
 

@@ -32,6 +32,8 @@ export interface SendingGroup {
   /** Whether this member still leads the group in `term`, and `member` still belongs to it. */
   leads: (member: MemberId, term: number) => boolean
   hasMember: (member: MemberId) => boolean
+  /** Whether the group can commit nothing until voters such as this one have their snapshots. */
+  waitsFor: (member: MemberId) => boolean
   /** Returns a snapshot from which the log continues without a gap. Takes one if none will do for this member. */
   snapshotToSend: (member: MemberId) => Promise<OutgoingSnapshot>
   snapshotSent: (member: MemberId, index: number) => void
@@ -44,18 +46,23 @@ interface Job<G> {
   readonly member: MemberId
   readonly term: number
   readonly abort: AbortController
+  hasStarted?: boolean
   progress?: CatchUpProgress
   stallTimer?: Timer
 }
 
 /** A transfer that sends nothing for this long, in ms, no longer keeps others waiting. Its receiver is stalled, or reads a large state. */
 const STALL_MS = 10_000
+/** Time between two searches for a waiting transfer that its group needs to commit, in ms. */
+const URGENCY_CHECK_MS = 500
 /** Pause before a member without room gets the next offer of a stream, in ms. Each offer costs a new view of the state. */
 const NO_ROOM_MS = 1_000
 
 /**
  * Sends snapshots to members that are too far behind to catch up from the log: one at a time for each member, and a few at a time for the
  * node. Nothing else waits for them. (In openraft, one unreachable peer blocked all replication.)
+ *
+ * One further transfer may run if its group cannot commit without it. So slow transfers of other namespaces cost no group its writes.
  *
  * A transfer that has begun goes on after the end of the leadership, because the next leader would have to start over.
  */
@@ -68,6 +75,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   readonly #queue = new Fifo<Job<G>>()
   /** The jobs that count towards the limit, with the times of their starts. */
   readonly #running = new Map<Job<G>, number>()
+  #urgencyCheckedAt = -Infinity
 
   constructor (network: Network, clock: Clock, atOnce: number, log: Log) {
     this.#network = network
@@ -108,16 +116,31 @@ export class SnapshotSendQueue<G extends SendingGroup> {
     while (this.#running.size < this.#atOnce) {
       const job = this.#queue.shift()
       if (job === undefined) return
-      if (job.abort.signal.aborted) continue
+      if (job.abort.signal.aborted || job.hasStarted === true) continue
       if (!job.group.leads(job.member, job.term)) {
         this.#end(job.group, job.member, job.term, () => {})
         continue
       }
-      this.#running.set(job, this.#clock.now())
-      void this.#run(job).finally(() => {
-        job.stallTimer?.cancel()
-        this.#makeRoom(job)
-      })
+      this.#start(job)
+    }
+  }
+
+  #start (job: Job<G>): void {
+    job.hasStarted = true
+    this.#running.set(job, this.#clock.now())
+    void this.#run(job).finally(() => {
+      job.stallTimer?.cancel()
+      this.#makeRoom(job)
+    })
+  }
+
+  /** A transfer may become urgent while it waits, because another voter fails. */
+  #startUrgent (): void {
+    if (this.#running.size !== this.#atOnce || this.#clock.now() - this.#urgencyCheckedAt < URGENCY_CHECK_MS) return
+    this.#urgencyCheckedAt = this.#clock.now()
+    for (const job of this.#queue) {
+      const { group, member, term, abort, hasStarted = false } = job
+      if (!hasStarted && !abort.signal.aborted && group.waitsFor(member) && group.leads(member, term)) return this.#start(job)
     }
   }
 
@@ -129,6 +152,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   #noteActivity (job: Job<G>): void {
     job.stallTimer?.cancel()
     if (this.#running.has(job)) job.stallTimer = this.#clock.setTimer(STALL_MS, () => { this.#makeRoom(job) })
+    this.#startUrgent()
   }
 
   async #run (job: Job<G>): Promise<void> {

@@ -124,6 +124,7 @@ describe('sending snapshots', () => {
   class FakeSending implements SendingGroup {
     stopIfDamaged () {}
     hasMember () { return true }
+    waitsFor () { return false }
     readonly namespace = '/raft/a'
     readonly clusterId = new Uint8Array(32)
     readonly self = 'a.1'

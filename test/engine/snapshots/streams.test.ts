@@ -20,7 +20,7 @@ const PEERS = ['a', 'b', 'c']
 const MIDDLE = 8
 
 /** Returns a group whose member `c` has applied nothing, and needs a snapshot of two chunks for each value. */
-async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots as number, init = {} as Partial<GroupInit>, otherKeepsLog = false } = {}) {
+async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots as number, init = {} as Partial<GroupInit>, otherKeepsLog = false, snapshotSends = 3 } = {}) {
   const world = new World()
   world.commandSet = commandSet
   const machines = new Map<string, KvMachine>()
@@ -35,7 +35,7 @@ async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots 
     machines.set(node.peer, machine)
     return await node.open(NS, node.peer === 'c' ? [] : PEERS, { hosted: machine, ...init })
   }
-  const voters = [await open(world.add('a')), await open(world.add('b'))]
+  const voters = [await open(world.add('a', undefined, { snapshotSends })), await open(world.add('b', undefined, { snapshotSends }))]
   const leader = await world.leader()
   const write = async (key: string, { handle } = leader) => {
     await world.settle(handle.propose([encodeKvCommand({ type: 'put', key: command(key), value: Buffer.alloc(CHUNK_BYTES, key) })]))
@@ -98,6 +98,32 @@ describe('a streamed snapshot', () => {
     })
     await group.caughtUp()
     expect([group.views, await engine.endOldestStream(new Error('no room'))]).toEqual([{ opened: 2, closed: 2 }, false])
+  })
+
+  it('makes the transfer of another namespace wait only while that can commit without it', async () => {
+    const group = await behind({ snapshotSends: 1 })
+    const { world, leader: { node } } = group
+    const [other, peers] = ['/raft/b', [node.peer, 'x', 'y']]
+    const { handle } = await node.open(other, peers)
+    const patient = { timings: { heartbeatMs: 50, electionMs: 5_000, leaseMs: 400 } }
+    await world.add('y').open(other, peers, patient)
+    await world.leader(other)
+    await world.settle(handle.propose([command('early')]))
+    await world.pass(2_000)
+    await world.settle(handle.snapshot())
+
+    let slowChunks = 0
+    const slowly: typeof world.wire.onChunk = async (_, to) => {
+      if (to === 'c') await new Promise<void>(resolve => { world.clock.setTimer(1_000, resolve) }).then(() => slowChunks++)
+    }
+    await group.join(() => { world.wire.onChunk = slowly }, () => true)
+    const late = await world.add('x').open(other, peers, patient)
+    await world.pass(2_000)
+    expect(late.handle.stats().snapshotsInstalled).toBe(0)
+    world.crash('y')
+    await world.settle(handle.propose([command('late')]))
+    expect(slowChunks).toBeLessThan(6)
+    await group.caughtUp()
   })
 
   it('is not used while the group may have older members', async () => {
