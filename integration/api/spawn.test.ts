@@ -158,7 +158,7 @@ describe('a node in a child process fails, and says why,', () => {
     await using node = await PipedNode.start(child, { dataDir: await temporaryDirectory() })
     const cluster = await node.join(NS, { bootstrap: { mode: 'force' } })
     const failed = once(node, 'failed')
-    if (reader === 'the child') child.pipe.send(0 as never)
+    if (reader === 'the child') child.pipe.send(0 as never, { lane: NS })
     else child.onMessage = () => { throw new Error('Unreadable') }
     await expect(cluster.set('a', '1')).rejects.toThrow(/is gone, because .*a message between .* could not be read/)
     await failed

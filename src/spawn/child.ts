@@ -7,6 +7,7 @@ import { Pipe, PIPE_FD } from './pipe.js'
 import { HEARTBEAT_MS } from './protocol.js'
 import type { Message } from './calls.js'
 import type { ChildCommand } from './child-command.js'
+import type { Lane } from './lanes.js'
 import type { Timer } from '../base/async/clock.js'
 import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
@@ -23,7 +24,7 @@ export class Child {
   readonly loaded: Promise<void>
   /** Resolves when the process has ended and its last messages are read, with the reason for people. */
   readonly ended: Promise<string>
-  onMessage: (message: Message) => void = () => {}
+  onMessage: (message: Message, lane: Lane) => void = () => {}
   /** Called every second while the child is silent, with the time for which it has been, in ms. */
   onSilence: (ms: number) => void = () => {}
   readonly #command = childCommand()
@@ -41,6 +42,7 @@ export class Child {
     this.ended = new Promise(resolve => {
       child.on('error', error => { this.#cause ??= messageOf(error) }).on('close', (code, signal) => {
         this.#timer?.cancel()
+        this.#finishReading()
         resolve(this.#cause ?? (signal === null ? `it has ended with code ${String(code)}` : `it was ended by ${signal}`))
       })
     })
@@ -50,10 +52,10 @@ export class Child {
     this.pipe = new Pipe(this.#socket, false)
     this.pipe.onBroken = ({ message }) => { this.#cause ??= message; void this.kill() }
     this.loaded = new Promise(resolve => {
-      this.pipe.onMessage = message => {
+      this.pipe.onMessage = (message, lane) => {
         this.#missed = 0
         if (message[0] === 'crash') this.#cause = message[2]
-        else if (this.#hasLoaded) this.onMessage(message)
+        else if (this.#hasLoaded) this.onMessage(message, lane)
         else {
           this.#hasLoaded = true
           resolve()
@@ -85,6 +87,9 @@ export class Child {
     const output = await errorOutputOf(this.#command).catch((error: unknown) => `A second start failed too: ${messageOf(error)}`)
     return output === '' ? mayBeCopy : `${why}:\n${output}`
   }
+
+  /** There is no pipe if the process could not be started. */
+  #finishReading (): void { (this.pipe as Pipe<Message> | undefined)?.finish() }
 
   #watch (): void {
     this.#timer = setRealTimer(HEARTBEAT_MS, () => {

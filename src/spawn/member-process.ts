@@ -4,6 +4,7 @@ import { Socket } from 'node:net'
 import { inspect } from 'node:util'
 import { tuneHeap } from '../base/memory/tune-heap.js'
 import { markOwnProcess } from '../node/health/lateness.js'
+import { AHEAD } from './lanes.js'
 import { Pipe, PIPE_FD } from './pipe.js'
 import type { Message } from './calls.js'
 
@@ -21,7 +22,7 @@ const pipe = new Pipe<Message>(socket, true)
 socket.on('close', () => { process.kill(process.pid, 'SIGKILL') })
 
 function crash (error: unknown): void {
-  pipe.send(['crash', 0, inspect(error)])
+  pipe.send(['crash', 0, inspect(error)], { lane: AHEAD })
   pipe.flush()
   process.exit(1)
 }

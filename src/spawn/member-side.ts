@@ -8,9 +8,11 @@ import { SIGNS, surroundingsOf } from '../node/member/change-signs.js'
 import { takenOverError } from '../protocol/deletion.js'
 import { counted } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
+import { AHEAD, WHOLE_NODE } from './lanes.js'
 import { areSame, Reporter } from './reporter.js'
 import { Plain } from './values.js'
 import type { Message } from './calls.js'
+import type { Lane } from './lanes.js'
 import type { Pipe } from './pipe.js'
 import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, HandleReport, NodeReport, PoolReport } from './protocol.js'
 import type { Signs } from './reporter.js'
@@ -58,10 +60,10 @@ export class MemberSide {
   #isStopping = false
   #lastOwnId = 0
 
-  constructor (pipe: Pipe<Message>) {
+  constructor (private readonly pipe: Pipe<Message>) {
     this.#calls = new Calls(pipe, this)
     this.#reporter = new Reporter(this.#calls, pipe)
-    pipe.onMessage = message => { this.#calls.receive(message) }
+    pipe.onMessage = (message, lane) => { this.#calls.receive(message, lane) }
     process.on('warning', ({ message, name, code }: Error & { code?: string }) => { this.#reporter.warning(message, name, code) })
   }
 
@@ -69,6 +71,7 @@ export class MemberSide {
     const at = (level: keyof Logger) => (line: string): void => { this.#reporter.log(level, line) }
     const logger = hasLogger ? { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') } : undefined
     const node = this.#node = await startNode({ ...options, logger })
+    this.pipe.scheduler = node.raft.parts.node.scheduler
     this.#reporter.add(0, (): NodeReport => {
       // A node that has stopped has none.
       if (!this.#isStopping || this.#stats === undefined) {
@@ -80,8 +83,9 @@ export class MemberSide {
       const [{ links, ...stats }, { roundTrips }] = [this.#stats, this.#surroundings]
       const { wasReady } = node.raft.readiness
       return { addresses: node.addresses(), bootstrap: node.bootstrap(), wasReady, stats, links, roundTrips }
-    }, { restless: ['links'] })
-    this.#passEvents(0, node, NODE_EVENTS)
+    }, { lane: AHEAD, restless: ['links'] })
+    // A listener of `failed` finds all that has happened before it.
+    this.#passEvents(0, node, NODE_EVENTS, type => type === 'failed' ? WHOLE_NODE : AHEAD)
     return { peerId: node.peerId, opensGroups: node.raft.opensGroups }
   }
 
@@ -126,12 +130,12 @@ export class MemberSide {
         get failure () { return raft.failure }
       },
       endWorkers: async reason => {
-        this.#calls.tell('closing', id, reason)
+        this.#calls.tell(WHOLE_NODE, 'closing', id, reason)
         await this.#calls.call('endWorkers', [id])
       }
     }))
     this.#pools.set(id, pool)
-    this.#reporter.add(id, (): PoolReport => ({ lacksDirectory: pool.lacksDirectory }))
+    this.#reporter.add(id, (): PoolReport => ({ lacksDirectory: pool.lacksDirectory }), { lane: AHEAD })
     this.#addClient(directory, pool.directoryClient as Client)
     this.#reporter.now(0)
     // All names have the same options.
@@ -260,28 +264,28 @@ export class MemberSide {
   }
 
   /** Returns a function that ends the listener. */
-  #add (id: number, handle: Handle, read: () => HandleReport, signs: () => Signs): () => void {
+  #add (id: number, handle: Handle, read: () => HandleReport, signs: () => Signs, vitalSigns?: () => Signs): () => void {
     const { signal } = handle[PIPE_END]
     this.#handles.set(id, handle)
-    this.#reporter.add(id, read, { signs })
+    this.#reporter.add(id, read, { lane: handle.namespace, signs, vitalSigns })
     return whenAborted(signal, () => {
       this.#reporter.now(id)
-      this.#calls.tell('closing', id, signal.reason)
+      this.#calls.tell(handle.namespace, 'closing', id, signal.reason)
     })
   }
 
   #addCluster (id: number, cluster: Cluster): void {
-    this.#passEvents(id, cluster, CLUSTER_EVENTS)
+    this.#passEvents(id, cluster, CLUSTER_EVENTS, () => cluster.namespace)
     // The event `deleted` follows the last change of the state.
     cluster.addEventListener('state', ({ detail }) => { if (detail.state === 'closed') queueMicrotask(() => { this.#forget(id) }) })
-    this.#add(id, cluster, () => clusterReport(cluster), () => cluster[SIGNS])
+    this.#add(id, cluster, () => clusterReport(cluster), () => cluster[SIGNS], () => vitalSignsOf(cluster))
   }
 
   /** Shows the application a member that a pool has joined, so that its probes and its gateway see all namespaces of the node. */
   #addHosted (cluster: Cluster): Cluster {
     if (cluster.state() === 'closed') return cluster
     const id = --this.#lastOwnId
-    this.#calls.tell('hosted', id, cluster.namespace, factsOf(cluster))
+    this.#calls.tell(cluster.namespace, 'hosted', id, cluster.namespace, factsOf(cluster), clusterReport(cluster))
     this.#addCluster(id, cluster)
     return cluster
   }
@@ -296,15 +300,16 @@ export class MemberSide {
   }
 
   #forget (id: number): void {
+    const lane = this.#handles.get(id)?.namespace ?? WHOLE_NODE
     this.#reporter.delete(id)
     for (const known of [this.#handles, this.#releases, this.#pools]) known.delete(id)
-    this.#calls.tell('closed', id)
+    this.#calls.tell(lane, 'closed', id)
   }
 
-  #passEvents (id: number, source: object, types: readonly string[]): void {
+  #passEvents (id: number, source: object, types: readonly string[], laneOf: (type: string) => Lane): void {
     for (const type of types) {
       (source as Events).addEventListener(type, event => {
-        this.#reporter.event(id, type, (event as CustomEvent).detail)
+        this.#reporter.event(laneOf(type), id, type, (event as CustomEvent).detail)
       })
     }
   }
@@ -317,6 +322,14 @@ function factsOf (cluster: Cluster): ClusterFacts {
 function handleReport (handle: Handle): HandleReport {
   const { starting, servingGroup, whyUnserved } = handle[PIPE_END]
   return { clusterId: handle.clusterId, servingGroup, starting, whyUnserved: whyUnserved() }
+}
+
+function vitalSignsOf (cluster: Cluster): Signs {
+  const [{ starting, servingGroup }, internals] = [cluster[PIPE_END], cluster[INTERNALS]]
+  return [
+    cluster.state(), cluster.leader()?.toString(), cluster.clusterId, starting, servingGroup, internals.whyBehind() === undefined,
+    internals.isChangingLeader(), internals.rollout().isExcused
+  ]
 }
 
 function clusterReport (cluster: Cluster): ClusterReport {

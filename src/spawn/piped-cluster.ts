@@ -110,7 +110,7 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   async #readWork (): Promise<WorkReading> {
     const { calls, id } = this.joined
     try {
-      if (this.isLeader()) return await calls.call('readWork', [id], UNTIL_SILENT)
+      if (this.isLeader()) return await calls.call('readWork', [id], { ...UNTIL_SILENT, lane: this.namespace })
     } catch (error) {
       // A scrape still gets its other metrics if the handle has closed, or the child has hung or died.
       if (this.isLeader()) throw error

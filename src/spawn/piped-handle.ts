@@ -13,6 +13,7 @@ import { LongPolls } from '../handle/long-polls.js'
 import { openSession } from '../handle/session.js'
 import { Plain } from './values.js'
 import type { Calls, Loans } from './calls.js'
+import type { Lane } from './lanes.js'
 import type { MemberSide } from './member-side.js'
 import type { HandleReport } from './protocol.js'
 import type { Session, SessionOptions } from '../api/api.js'
@@ -44,8 +45,11 @@ export class HandleState<Report extends object> {
   /** Whether the child has forgotten the handle, or is gone. */
   isClosed = false
 
-  constructor (readonly report: Report) { setMaxListeners(0, this.closing.signal) }
+  constructor (readonly lane: Lane, readonly report: Report) { setMaxListeners(0, this.closing.signal) }
 }
+
+/** The methods that end a membership. A program may call them for a thousand namespaces at once. */
+const UPKEEP = new Set(['close', 'destroy', 'leave'])
 
 type AsyncMethod<Api> = { [K in keyof Api]: Api[K] extends (...args: never[]) => Promise<unknown> ? K : never }[keyof Api] & string
 
@@ -76,7 +80,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     const backlog: BacklogContext = {
       ...shared, requestMs, counters, isClosed: () => signal.aborted, isForming: () => report.starting !== undefined
     }
-    const limit = { limitMs: requestMs }
+    const limit = { limitMs: requestMs, lane: namespace }
     const ask = async <K extends QueryType>(query: Query<K>, { progress: _progress, ...options }: AskOptions = {}): Promise<Answer<K>> => {
       signal.throwIfAborted()
       return await calls.call('ask', [id, new Plain(query as Query), options], limit) as Answer<K>
@@ -153,7 +157,8 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   async #call (method: string, args: unknown[]): Promise<unknown> {
     try {
       if (this.known.isClosed) throw this.context.signal.reason
-      return await this.init.calls.call('forward', [this.init.id, method, args, this.clusterId], { limitMs: this.init.requestMs })
+      const options = { limitMs: this.init.requestMs, lane: this.namespace, isUpkeep: UPKEEP.has(method) }
+      return await this.init.calls.call('forward', [this.init.id, method, args, this.clusterId], options)
     } catch (error) {
       throw forCaller(error, ...args)
     }
@@ -168,7 +173,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
         pieces.once('close', reject).write(piece, () => { resolve(pieces.off('close', reject)) })
       })
     }
-    this.init.calls.call('backup', [this.init.id, { signal: either.signal }, take])
+    this.init.calls.call('backup', [this.init.id, { signal: either.signal }, take], { lane: this.namespace })
       .then(() => pieces.end(), (error: unknown) => pieces.destroy(asError(error)))
     try {
       yield * pieces

@@ -4,8 +4,10 @@ import { forCaller, traceCalls } from '../base/caller-stack.js'
 import { printAs } from '../base/print-as.js'
 import { ClosedError } from '../errors.js'
 import { poolClosedError, Workers } from '../pool/workers/workers.js'
+import { WHOLE_NODE } from './lanes.js'
 import { without } from './values.js'
-import type { Calls, Loans } from './calls.js'
+import type { CallOptions, Calls, Loans } from './calls.js'
+import type { Lane } from './lanes.js'
 import type { MemberSide } from './member-side.js'
 import type { PipedClient } from './piped-client.js'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
@@ -31,7 +33,7 @@ export interface PoolLinks {
   readonly isSilent: () => boolean
   /** Gives the child the application's working directory and variables. */
   readonly follow: () => Promise<void>
-  readonly newClient: (clusterId?: string) => NewClient
+  readonly newClient: (lane: Lane, clusterId?: string) => NewClient
   /** Forgets a handle or a pool in the application. */
   readonly close: (id: number, reason: unknown) => void
 }
@@ -39,6 +41,8 @@ export interface PoolLinks {
 const TIMEOUTS = resolveClientOptions()
 /** A call fails if the child is silent for as long as a request to the directory may take. */
 const LIMIT = { limitMs: TIMEOUTS.requestMs }
+/** The methods whose first argument is a name, and those that only read the directory. All others are calls for the whole node. */
+const [OF_NAME, OF_DIRECTORY] = [new Set(['cancelRestore', 'delete', 'find', 'recover', 'restore']), new Set(['list', 'ready', 'status'])]
 /** Reason for closing a handle that the program does not hold. No caller receives it, so one instance is enough. */
 const RELEASED = new ClosedError('The handle is no longer used')
 
@@ -56,7 +60,7 @@ export class PipedPool implements Pool {
   readonly #opened = new Map<string, { readonly id: number, readonly handle: WeakRef<Client> }>()
   readonly #collected = new FinalizationRegistry<{ id: number, name: string }>(({ id, name }) => {
     if (this.#opened.get(name)?.id === id) this.#opened.delete(name)
-    this.#release(id)
+    this.#release(id, name)
   })
 
   /** The key rings of the options. They stay lent while the pool or one of its handles is open. */
@@ -69,7 +73,7 @@ export class PipedPool implements Pool {
     this.#links = links
     this.#id = id
     this.#known = known
-    this.#directory = links.newClient()
+    this.#directory = links.newClient(name)
     const directory = { pool: name, kv: this.#directory.make(name, TIMEOUTS) }
     this.#workers = new Workers({ ports: links.ports, directory, handles: { clientAt: (...where) => this.#clientAt(...where) } })
     this.#keepLoans(known)
@@ -107,13 +111,13 @@ export class PipedPool implements Pool {
 
   async open (name: string, options?: PoolOpenOptions): Promise<Client> {
     const held = this.#held(name)
-    const [client, isNew] = await this.#request(async id => {
-      return await this.#links.calls.call('poolOpen', [this.#id, id, name, options, held?.id], LIMIT)
+    const [client, isNew] = await this.#request(name, async (id, route) => {
+      return await this.#links.calls.call('poolOpen', [this.#id, id, name, options, held?.id], route)
     })
     // Another call for this name may have got its answer first.
     const known = isNew ? this.#held(name) : held
     if (known !== undefined && (!isNew || known.handle.clusterId === client.known.report.clusterId)) {
-      if (isNew) this.#release(client.id)
+      if (isNew) this.#release(client.id, name)
       else this.#links.close(client.id, RELEASED)
       return known.handle
     }
@@ -123,7 +127,9 @@ export class PipedPool implements Pool {
   }
 
   async client (name: string, options?: PoolClientOptions): Promise<Client> {
-    const [client] = await this.#request(async id => { await this.#links.calls.call('poolClient', [this.#id, id, name, options], LIMIT) })
+    const [client] = await this.#request(name, async (id, route) => {
+      await this.#links.calls.call('poolClient', [this.#id, id, name, options], route)
+    })
     return this.#handOut(client, name, resolveClientOptions({ preset: options?.preset, timeouts: options?.timeouts }))
   }
 
@@ -139,7 +145,8 @@ export class PipedPool implements Pool {
     }
     this.#checkOpen()
     return await lendStream(from, async read => {
-      return await this.#links.calls.call('restoreStream', [this.#id, name, without(options, 'from'), read], LIMIT)
+      const route = { ...LIMIT, lane: this.#laneOf(name) }
+      return await this.#links.calls.call('restoreStream', [this.#id, name, without(options, 'from'), read], route)
     })
   }
 
@@ -165,11 +172,15 @@ export class PipedPool implements Pool {
 
   #checkOpen (): void { this.#known.closing.signal.throwIfAborted() }
 
+  /** Returns the namespace of a name. The child checks the name, so it may be any value here. */
+  #laneOf (name: unknown): Lane { return typeof name === 'string' ? `${this.name}/${name}` : this.name }
+
   #forward<K extends Exclude<keyof Pool & string, 'name'>> (method: K): Pool[K] {
     return (async (...args: unknown[]) => {
       try {
         this.#checkOpen()
-        return await this.#links.calls.call('forward', [this.#id, method, args], LIMIT)
+        const lane = OF_NAME.has(method) ? this.#laneOf(args[0]) : OF_DIRECTORY.has(method) ? this.name : WHOLE_NODE
+        return await this.#links.calls.call('forward', [this.#id, method, args], { ...LIMIT, lane })
       } catch (error) {
         throw forCaller(error, ...args)
       }
@@ -190,11 +201,11 @@ export class PipedPool implements Pool {
   }
 
   /** Asks the child for a client. `call` gets its number. */
-  async #request<T> (call: (id: number) => Promise<T>): Promise<[NewClient, T]> {
+  async #request<T> (name: string, call: (id: number, route: CallOptions) => Promise<T>): Promise<[NewClient, T]> {
     this.#checkOpen()
-    const client = this.#links.newClient()
+    const client = this.#links.newClient(this.#laneOf(name))
     try {
-      return [client, await call(client.id)]
+      return [client, await call(client.id, { ...LIMIT, lane: client.known.lane })]
     } catch (error) {
       this.#links.close(client.id, error)
       throw error
@@ -210,14 +221,14 @@ export class PipedPool implements Pool {
 
   #clientAt (...[name, location]: Parameters<WorkersInit['handles']['clientAt']>): Client {
     const { calls, newClient, close } = this.#links
-    const { id, make } = newClient(location.id)
-    calls.call('poolClientAt', [this.#id, id, name, location]).catch((error: unknown) => { close(id, error) })
+    const { id, known: { lane }, make } = newClient(this.#laneOf(name), location.id)
+    calls.call('poolClientAt', [this.#id, id, name, location], { lane }).catch((error: unknown) => { close(id, error) })
     return make(`${this.name}/${name}`, TIMEOUTS)
   }
 
-  #release (id: number): void {
+  #release (id: number, name: string): void {
     this.#links.close(id, RELEASED)
-    this.#links.calls.tell('release', id)
+    this.#links.calls.tell(this.#laneOf(name), 'release', id)
   }
 
   #keepLoans (borrower: HandleState<object>): void {

@@ -3,7 +3,7 @@ import type { Logger } from '../api/logger.js'
 import type { Starting } from '../handle/pipe-end.js'
 import type { MemberInternals } from '../node/context/internals.js'
 
-/** The child tells of changes after this time at the latest, in ms, unless it has thousands of handles. */
+/** The child tells of changes after this time at the latest, in ms, unless it has hundreds of handles that change. */
 export const REPORT_MS = 250
 /** A child that has nothing to tell still gives a sign of life after this time, in ms. */
 export const HEARTBEAT_MS = 1_000
@@ -51,8 +51,8 @@ export interface ApplicationSide {
   closing: (handle: number, reason: unknown) => void
   /** The child has forgotten the handle. */
   closed: (handle: number) => void
-  /** A pool has joined its directory, or one of its namespaces. */
-  hosted: (handle: number, namespace: string, facts: ClusterFacts) => void
+  /** A pool has joined its directory, or one of its namespaces. The program may see the handle before the next message. */
+  hosted: (handle: number, namespace: string, facts: ClusterFacts, report: ClusterReport) => void
   /** Resolves when the functions of a pool's workers have ended. */
   endWorkers: (pool: number) => Promise<void>
   log: (level: keyof Logger, line: string) => void

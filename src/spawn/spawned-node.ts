@@ -21,6 +21,7 @@ import { ReadinessRecord } from '../node/service/readiness-record.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
 import { Calls, UNTIL_SILENT } from './calls.js'
 import { notStarted } from './child-command.js'
+import { AHEAD, laneOf, WHOLE_NODE } from './lanes.js'
 import { PipedClient } from './piped-client.js'
 import { PipedCluster } from './piped-cluster.js'
 import { HandleState } from './piped-handle.js'
@@ -30,6 +31,7 @@ import { without } from './values.js'
 import { printAs, withSummary } from '../base/print-as.js'
 import { rememberSecret } from '../secrets.js'
 import type { Child } from './child.js'
+import type { Lane } from './lanes.js'
 import type { MemberSide } from './member-side.js'
 import type { PipedHandleInit } from './piped-handle.js'
 import type { NewClient, PoolLinks } from './piped-pool.js'
@@ -81,6 +83,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   #lastId = 0
   #namespacesVersion = 0
   #drained: Promise<Drained> | undefined
+  #followed: { readonly text: string, readonly call: Promise<void> } | undefined
   #hasEnded = false
   #opensGroups = false
 
@@ -89,7 +92,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     // The methods that are fields.
     traceCalls(this)
     this.#calls = new Calls(child.pipe, this.#applicationSide())
-    child.onMessage = message => { this.#calls.receive(message) }
+    child.onMessage = (message, lane) => { this.#calls.receive(message, lane) }
     child.onSilence = ms => { this.#calls.noteSilence(ms) }
   }
 
@@ -115,7 +118,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     whyNotReady: expected => this.#whyNotReady(expected),
     objectionsToStop: async expected => await this.#objectionsToStop(expected),
     beginDrain: ms => {
-      if (!this.#hasEnded) this.#calls.tell('beginDrain', ms)
+      if (!this.#hasEnded) this.#calls.tell(WHOLE_NODE, 'beginDrain', ms)
       this.#work.stopTaking()
       return this.#work
     }
@@ -136,7 +139,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   async join (namespace: string, options?: SpawnedJoinOptions): Promise<Cluster> {
     if ((options as JoinOptions | undefined)?.machine !== undefined) throw notAcross('The option machine')
-    const [id, known] = [++this.#lastId, new HandleState({} as ClusterReport)]
+    const [id, known] = [++this.#lastId, new HandleState(laneOf(namespace), {} as ClusterReport)]
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
     const isOptional = options?.optional === true
@@ -144,7 +147,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     this.#joining.set(id, { namespace, isOptional })
     this.#refused.forget(namespace)
     const followed = this.#follow()
-    const [facts] = await Promise.all([this.#calls.call('join', [id, namespace, options], known), followed]).catch((error: unknown) => {
+    const joined = this.#calls.call('join', [id, namespace, options], { lane: known.lane, loans: known.loans, isUpkeep: true })
+    const [facts] = await Promise.all([joined, followed]).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       this.#refused.note(namespace, isOptional, error)
       this.#close(id, error)
@@ -165,7 +169,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     // The child needs the options of a name at once, also while the application is busy.
     if (typeof options?.namespaces === 'function') throw notAcross('A function in the option namespaces')
     return await this.#pools.open(name, options?.optional === true, async () => {
-      const [id, known] = [++this.#lastId, new HandleState({ lacksDirectory: false })]
+      const [id, known] = [++this.#lastId, new HandleState(WHOLE_NODE, { lacksDirectory: false })]
       const pool = new PipedPool(this.#poolLinks(), name, id, known)
       this.#entries.set(id, { known, pool })
       await pool.start(options)
@@ -184,7 +188,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   }
 
   async dropData (namespace: string): Promise<void> {
-    await this.#forward('dropData')(namespace)
+    await this.#calls.call('forward', [0, 'dropData', [namespace]], { lane: laneOf(namespace), isUpkeep: true })
     this.#deleted.delete(namespace)
   }
 
@@ -237,7 +241,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       ...whyNotReady({ ...facts, wasReady, expected, refused: this.#refused.names, raft: this, pools: this.#pools })
     ]
     this.#readiness.noteProbe(reasons.length === 0)
-    if (reasons.length === 0 && !wasReady) this.#calls.tell('noteReady')
+    if (reasons.length === 0 && !wasReady) this.#calls.tell(WHOLE_NODE, 'noteReady')
     return reasons
   }
 
@@ -252,7 +256,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     }
   }
 
-  #forward<K extends 'compact' | 'dropData' | 'leaveAll'> (method: K): SpawnedRaft[K] {
+  #forward<K extends 'compact' | 'leaveAll'> (method: K): SpawnedRaft[K] {
     return (async (...args: unknown[]) => await this.#calls.call('forward', [0, method, args])) as never
   }
 
@@ -265,15 +269,15 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     checkNamespace(namespace)
     const resolved = resolveClientOptions(options)
     if (this.isStopping || this.#hasEnded) throw this.failure ?? stopped()
-    const { id, known, make } = this.#newClient(resolved.clusterId, principal !== undefined)
+    const { id, known, make } = this.#newClient(namespace, resolved.clusterId, principal !== undefined)
     this.#calls.call('client', [id, namespace, options, principal], known).catch((error: unknown) => { this.#close(id, error) })
     return make(namespace, resolved)
   }
 
   /** `isForOthers`: the client serves outside callers, whose locks and items are no work of this process. */
-  #newClient (clusterId?: string, isForOthers = false): NewClient {
+  #newClient (lane: Lane, clusterId?: string, isForOthers = false): NewClient {
     const id = ++this.#lastId
-    const known = new HandleState<ClientReport>({ clusterId, starting: undefined, whyUnserved: '', deleted: false, peers: [] })
+    const known = new HandleState<ClientReport>(lane, { clusterId, starting: undefined, whyUnserved: '', deleted: false, peers: [] })
     this.#entries.set(id, { known })
     const make: NewClient['make'] = (namespace, { requestMs, attemptMs }) => new PipedClient({
       ...this.#handleInit(id, namespace, `raft:client:${namespace}`), requestMs, attemptMs,
@@ -301,26 +305,35 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       ports: { self, log, clock: systemClock, random: Math.random, shutdown: this.#work.overdue },
       isSilent: () => this.child.isSilent,
       follow: async () => { await this.#follow() },
-      newClient: clusterId => this.#newClient(clusterId),
+      newClient: (lane, clusterId) => this.#newClient(lane, clusterId),
       close: (id, reason) => { this.#close(id, reason) }
     }
   }
 
-  async #follow (): Promise<void> { await this.#calls.call('follow', [workingDirectory(), { ...process.env }]) }
+  /** Gives the child the working directory and the variables. Only a change is sent, because it is a call for the whole node. */
+  async #follow (): Promise<void> {
+    const [cwd, env] = [workingDirectory(), { ...process.env }]
+    const text = JSON.stringify([cwd, env])
+    if (this.#followed?.text !== text) this.#followed = { text, call: this.#calls.call('follow', [cwd, env]) }
+    await this.#followed.call.catch((error: unknown) => {
+      this.#followed = undefined
+      throw error
+    })
+  }
 
   #applicationSide (): ApplicationSide {
     return {
       report: (id, changes) => {
         const report = id === 0 ? this.#report : this.#entries.get(id)?.known.report
         // A call that was given up while the child hung may still have opened a handle.
-        if (report === undefined) this.#calls.tell('release', id)
+        if (report === undefined) this.#calls.tell(AHEAD, 'release', id)
         else Object.assign(report, changes)
       },
       event: (id, type, detail) => { this.#emit(id, type, detail) },
       closing: (id, reason) => { this.#entries.get(id)?.known.closing.abort(reason) },
       closed: id => { this.#close(id, stopped()) },
-      hosted: (id, namespace, facts) => {
-        const known = new HandleState({} as ClusterReport)
+      hosted: (id, namespace, facts, report) => {
+        const known = new HandleState(namespace, report)
         this.#entries.set(id, { known, cluster: this.#makeCluster(id, namespace, facts, known) })
       },
       endWorkers: async id => { await this.#entries.get(id)?.pool?.endWorkers() },
@@ -370,10 +383,10 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   /** The metrics of the child include the calls that are held back or refused here. */
   #tellCounters (): void {
-    for (const [id, { known: { counters, told } }] of this.#entries) {
+    for (const [id, { known: { lane, counters, told } }] of this.#entries) {
       const change = { waitingCalls: counters.waitingCalls - told.waitingCalls, refusedCalls: counters.refusedCalls - told.refusedCalls }
       if (change.waitingCalls === 0 && change.refusedCalls === 0) continue
-      this.#calls.tell('count', id, change)
+      this.#calls.tell(lane, 'count', id, change)
       Object.assign(told, counters)
     }
     if (!this.#hasEnded) systemClock.setTimer(REPORT_MS, () => { this.#tellCounters() })

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { isPeerId, isPrivateKey } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -53,6 +54,30 @@ export function pack (value: unknown, own: PackOwn, depth = 0): unknown {
   const packed = Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]))
   const inherited = inheritedOf(value)
   return inherited === undefined ? packed : tagged('heir', [packed, inner(inherited)])
+}
+
+/** Packs a value that belongs to no call. */
+export function packData (value: unknown): unknown { return pack(value, () => undefined) }
+
+/** Returns whether {@link packData} would make `packed` of a value. It copies no plain data, and so is several times as fast. */
+export function isPackedAs (value: unknown, packed: unknown): boolean {
+  if (typeof value !== 'object' || value === null || typeof packed !== 'object' || packed === null) return Object.is(value, packed)
+  if (Array.isArray(value)) {
+    return Array.isArray(packed) && value.length === packed.length && value.every((item, i) => isPackedAs(item, packed[i]))
+  }
+  if (isRecord(value) && isRecord(packed)) {
+    const names = Object.keys(value)
+    return names.length === Object.keys(packed).length && names.every(name => name in packed && isPackedAs(value[name], packed[name]))
+  }
+  if (isMap(packed) && (isPeerId(value) || isMultiaddr(value))) {
+    return packed.get(isPeerId(value) ? 'peer' : 'address') === value.toString()
+  }
+  return isDeepStrictEqual(packData(value), packed)
+}
+
+/** Returns whether an object is of no class. */
+function isRecord (value: object): value is Record<string, unknown> {
+  return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
 }
 
 /** Returns a copy of options without one of them. It inherits what they do, because only their own names are checked. */

@@ -7,7 +7,8 @@ import type { Pipe } from '../../src/spawn/pipe.js'
 /** Returns the caller's side of two that are connected. */
 function connect<Served extends Record<string, (...args: never[]) => unknown>> (served: Served): Calls<Served> {
   const pipeTo = (other: () => Pick<Calls<Served>, 'receive'>): Pipe<Message> => {
-    return { send: (message: Message) => { queueMicrotask(() => { other().receive(structuredClone(message)) }) } } as Pipe<Message>
+    const send: Pipe<Message>['send'] = (message, { lane }) => { queueMicrotask(() => { other().receive(structuredClone(message), lane) }) }
+    return { send } as Pipe<Message>
   }
   const caller: Calls<Served> = new Calls(pipeTo(() => server), {})
   const server = new Calls<Served>(pipeTo(() => caller), served)

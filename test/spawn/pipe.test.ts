@@ -40,7 +40,7 @@ function connect (served: Served, parts: Parts = here, theirs: Parts = here): [c
     const { Pipe, Calls } = index === 0 ? parts : theirs
     const pipe = new Pipe<Message>(socket as Socket, index === 1)
     const calls = new Calls<Served>(pipe, index === 0 ? {} : served)
-    pipe.onMessage = message => { calls.receive(message) }
+    pipe.onMessage = (message, lane) => { calls.receive(message, lane) }
     return { socket: socket as Socket, pipe, calls, broken: new Promise(resolve => { pipe.onBroken = resolve }) }
   })
   return [sides[0], sides[1]]
@@ -108,7 +108,7 @@ describe('a lost message breaks the pipe', () => {
   function frameOf (message: Message): Buffer {
     const [{ pipe, socket }] = connect({})
     const write = vi.spyOn(socket, 'write').mockReturnValue(true)
-    pipe.send(message)
+    pipe.send(message, { lane: '/a' })
     pipe.flush()
     return Buffer.concat(write.mock.calls.map(([chunk]) => chunk as Buffer))
   }
@@ -122,7 +122,7 @@ describe('a lost message breaks the pipe', () => {
 
   it.each([
     ['stray text', () => Buffer.from('Debugger attached.\n')],
-    ['a damaged body', () => frameOf(['done', 1, 'a']).fill(0, 8)],
+    ['a damaged body', () => frameOf(['done', 1, 'a']).fill(0, 15)],
     ['a value that cannot be unpacked', () => frameOf(['done', 1, new Map([['error', null]])])]
   ])('if it is %s, and its call ends with the node', async (_, bytes) => {
     const [caller, server] = connect({ wait: async () => await new Promise(() => {}) })
@@ -138,7 +138,7 @@ describe('a lost message breaks the pipe', () => {
 
   it('if it cannot be written', async () => {
     const [{ calls, broken }] = connect({})
-    calls.tell('keep', new here.Plain(() => {}) as never)
+    calls.tell('/a', 'keep', new here.Plain(() => {}) as never)
     expect((await broken).message).toContain('could not be written')
   })
 })

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { MemberSide } from '../../../src/spawn/member-side.js'
 import { Pipe } from '../../../src/spawn/pipe.js'
-import { AUDITED, Reporter, ROUND_MS } from '../../../src/spawn/reporter.js'
+import { AUDITED, Reporter } from '../../../src/spawn/reporter.js'
 import { Nodes, WAIT } from '../../kinds/kinds.js'
 import type { Message } from '../../../src/spawn/calls.js'
 import type { ClusterReport } from '../../../src/spawn/protocol.js'
@@ -25,30 +25,25 @@ it('builds few reports of resting groups, and is current after each round, throu
   const [reads, reports] = [new Map<number, () => object>(), new Map<number, ClusterReport>()]
   const stale: unknown[][] = []
   const rounds: number[] = []
-  let [built, beganAt, compared] = [0, 0, 0]
-  const { add } = Reporter.prototype
+  let [built, compared] = [0, 0]
+  const { add, refresh } = Reporter.prototype
   onTestFinished(() => { vi.restoreAllMocks() })
   vi.spyOn(Reporter.prototype, 'add').mockImplementation(function (this: Reporter, id, read, options) {
-    if (id === 0) {
-      // Each round begins with the report of the node.
-      return add.call(this, id, () => {
-        const report = read()
-        beganAt = performance.now()
-        return report
-      }, options)
-    }
+    if (id === 0) return add.call(this, id, read, options)
     reads.set(id, read)
     add.call(this, id, () => {
       built++
       return reports.set(id, read() as ClusterReport).get(id) as object
     }, options)
   })
-  // Each round ends with a mark.
-  vi.spyOn(pipe, 'mark').mockImplementation(() => {
+  vi.spyOn(Reporter.prototype, 'refresh').mockImplementation(async function (this: Reporter) {
+    let hasPaused = false
+    setImmediate(() => { hasPaused = true })
+    const isComplete = await refresh.call(this)
     rounds.push(built)
     built = 0
-    // A round that has used up its time leaves the rest to the next one.
-    if (performance.now() - beganAt >= ROUND_MS) return () => true
+    // A period that has used up its time leaves the rest to the next one, and a group may change while a long one pauses.
+    if (!isComplete || hasPaused) return isComplete
     compared++
     for (const [id, read] of reads) {
       const both = [reports.get(id), read()].map(report => report as ClusterReport)
@@ -56,7 +51,7 @@ it('builds few reports of resting groups, and is current after each round, throu
       const [told, actual] = both.map(settled)
       if (both[0].stats.quiesced && JSON.stringify(told) !== JSON.stringify(actual)) stale.push([told, actual])
     }
-    return () => true
+    return true
   })
   const whenIdle = async (): Promise<void> => {
     rounds.length = 0

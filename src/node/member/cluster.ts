@@ -479,7 +479,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return { namespace, clock, engine, work, requestMs, counters, whyUnserved, hasLeader, leaderless, isClosed: () => member.isStopping }
   }
 
-  #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }
+  #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.whyLeaderless() : '' }
 
   protected async changePolicy (_what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<ChangedPolicy> {
     const expectedIndex = checkExpectedIndex(options)

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import {
   ClosedError, EncryptionKeyError, ForeignClusterError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError
 } from '../../errors.js'
+import { hideSecrets } from '../../secrets.js'
 import { hex } from '../../base/bytes.js'
 import { bounded } from '../../base/async/signals.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
@@ -239,12 +240,17 @@ export class MemberState {
   whyUnserved (origin?: string): string { return this.joinRefusal ?? this.init.whyUnserved(origin) }
 
   /** The error for a request that no leader could serve. */
-  leaderless (origin?: string): Error {
+  leaderless (origin?: string): Error { return this.#unavailable(this.#describeLeaderless(origin)) }
+
+  /** Returns the message of {@link leaderless}, without the cost of a stack. */
+  whyLeaderless (): string { return hideSecrets(this.init.keyTrouble() ?? this.#describeLeaderless()) }
+
+  #describeLeaderless (origin?: string): string {
     const { namespace, joinRefusal } = this
-    if (joinRefusal !== undefined) return this.#unavailable(`This node cannot join ${namespace}, because ${joinRefusal}`)
-    return this.#unavailable(this.#state === 'removed'
+    if (joinRefusal !== undefined) return `This node cannot join ${namespace}, because ${joinRefusal}`
+    return this.#state === 'removed'
       ? `An operator has removed this node from ${this.namespace}, so it follows no leader: make this call on a member`
-      : `${this.namespace} has no leader: ${this.whyUnserved(origin)}`)
+      : `${this.namespace} has no leader: ${this.whyUnserved(origin)}`
   }
 
   #unavailable (message: string): Error {

@@ -1,0 +1,108 @@
+import { Fifo } from '../base/async/fifo.js'
+import { decode } from './frames.js'
+import { AHEAD, LaneGate } from './lanes.js'
+import type { Frame, Route } from './frames.js'
+import type { Lane } from './lanes.js'
+import type { Share } from '../base/async/scheduler.js'
+
+export interface InboxHost<Message> {
+  readonly shareOf: (route: Route) => Share
+  /** Whether the messages of a lane must wait. Call {@link Inbox.release} when that may have ended. */
+  readonly isHeld: (lane: Lane) => boolean
+  readonly deliver: (message: Message, lane: Lane) => void
+  /** Called after each step. */
+  readonly onProgress: () => void
+  readonly onError: (error: unknown) => void
+}
+
+/** The frames of a lane. It exists only while it has some. */
+interface Line<Message> {
+  readonly lane: Lane
+  readonly frames: Fifo<Frame>
+  /** The messages of the first frame, once it is decoded. */
+  messages: Message[] | undefined
+  delivered: number
+}
+
+/** Decodes and delivers the frames from the pipe, in the steps of their namespaces. While nothing else waits, it does so at once. */
+export class Inbox<Message> {
+  readonly #lines = new Map<Lane, Line<Message>>()
+  readonly #held = new Set<Line<Message>>()
+  readonly #gate = new LaneGate<Frame>(frame => { this.#admit(frame) })
+  #bytes = 0
+  #isFinishing = false
+
+  constructor (private readonly host: InboxHost<Message>) {}
+
+  /** The size of the frames that wait. */
+  get bytes (): number { return this.#bytes }
+
+  add (frame: Frame): void {
+    if (frame.lane === AHEAD) {
+      for (const message of decode(frame) as Message[]) this.host.deliver(message, AHEAD)
+      return
+    }
+    this.#bytes += frame.bytes
+    this.#gate.push(frame)
+  }
+
+  /** Goes on with the lanes that are no longer held. */
+  release (): void {
+    for (const line of this.#held) {
+      if (this.host.isHeld(line.lane)) continue
+      this.#held.delete(line)
+      this.#awaitTurn(line, this.host.shareOf(line.frames.first as Frame))
+    }
+  }
+
+  /** Delivers all that waits, without a pause. */
+  finish (): void {
+    this.#isFinishing = true
+    this.#held.clear()
+    for (const line of this.#lines.values()) this.#serve(line, true)
+  }
+
+  #admit (frame: Frame): void {
+    const waiting = this.#lines.get(frame.lane)
+    if (waiting !== undefined) return waiting.frames.push(frame)
+    const line: Line<Message> = { lane: frame.lane, frames: new Fifo(), messages: undefined, delivered: 0 }
+    line.frames.push(frame)
+    this.#lines.set(line.lane, line)
+    this.#serve(line, false)
+  }
+
+  #serve (line: Line<Message>, hasTurn: boolean): void {
+    for (let frame = line.frames.first; frame !== undefined; frame = line.frames.first, hasTurn = false) {
+      if (!this.#isFinishing && this.host.isHeld(line.lane)) return void this.#held.add(line)
+      if (!this.#isFinishing && !hasTurn) {
+        const share = this.host.shareOf(frame)
+        // Most of the work of upkeep is in promise reactions, and only a step counts those.
+        if (frame.isUpkeep === true || share.isOver) return this.#awaitTurn(line, share)
+      }
+      this.#deliverNext(line, frame)
+    }
+  }
+
+  #awaitTurn (line: Line<Message>, share: Share): void {
+    share.run(() => {
+      try {
+        this.#serve(line, true)
+        this.host.onProgress()
+      } catch (error) {
+        this.host.onError(error)
+      }
+    })
+  }
+
+  #deliverNext (line: Line<Message>, frame: Frame): void {
+    const messages = line.messages ??= decode(frame) as Message[]
+    this.host.deliver(messages[line.delivered++], line.lane)
+    if (line.delivered < messages.length) return
+    line.messages = undefined
+    line.delivered = 0
+    line.frames.shift()
+    this.#bytes -= frame.bytes
+    if (line.frames.length === 0) this.#lines.delete(line.lane)
+    this.#gate.done()
+  }
+}
