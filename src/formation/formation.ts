@@ -21,7 +21,7 @@ import type { FormationOptions, FormationOutcome, FormationPorts } from './types
 import type { PeerView } from './pure/view.js'
 import type { Timer } from '../base/async/clock.js'
 
-/** Maximum number of steps that wait for the disk. Further requests are rejected with BusyError, and peers retry. */
+/** Number of waiting steps from which the requests of peers are rejected with BusyError. They retry. No other step is ever dropped. */
 const MAX_QUEUE = 256
 /** Maximum number of concurrent requests. A rendezvous full of dead peers must not start hundreds of dials. */
 const MAX_REQUESTS = 64
@@ -44,6 +44,8 @@ export class Formation implements AsyncDisposable {
   #formed: Uint8Array | undefined
   #queue: Promise<unknown> = Promise.resolve()
   #queued = 0
+  /** The steps for found peers that wait at the end of the queue. A peer that is found again meanwhile needs no further one. */
+  readonly #lastFinds = new LazyMap<string, boolean>()
   /** Number of messages of peers, and to peers, that wait for their response. */
   #unanswered = 0
   /** Set once a save has failed. After that, nothing that depends on the record may be sent. */
@@ -92,7 +94,10 @@ export class Formation implements AsyncDisposable {
         'use the same bootstrap.mode, and the same expect or founders, on all nodes'
       )
     }
-    return await this.#answer(core => core.receive(this.ports.clock.now(), from, view))
+    if (this.#queued >= MAX_QUEUE) {
+      throw new BusyError(`Formation of ${this.ports.namespace} has ${MAX_QUEUE} messages waiting: try again later`)
+    }
+    return await this.#answer(core => core.receive(this.#now, from, view))
   }
 
   /**
@@ -115,13 +120,13 @@ export class Formation implements AsyncDisposable {
   get signsOfGroups (): FormationCore['signsOfGroups'] { return this.#core?.signsOfGroups ?? [] }
 
   /** See {@link FormationCore.survey}. */
-  get survey (): Survey | undefined { return this.#core?.survey(this.ports.clock.now()) }
+  get survey (): Survey | undefined { return this.#core?.survey(this.#now) }
 
   /** Describes what formation waits for, for messages. */
   get waitingFor (): string {
     const obstacle = this.#core?.waitingFor ?? ''
     if (obstacle !== '') return obstacle
-    const isHeldUp = this.options.mode === 'auto' && this.#core?.gap(this.ports.clock.now()) !== undefined
+    const isHeldUp = this.options.mode === 'auto' && this.#core?.gap(this.#now) !== undefined
     return isHeldUp ? 'it founds no group without the other nodes of the namespace' : describeGoal(this.options)
   }
 
@@ -140,24 +145,23 @@ export class Formation implements AsyncDisposable {
     this.#onBroken = reject
     const aborted = (): void => { reject(signal!.reason) }
     signal?.addEventListener('abort', aborted)
-    const listening = this.ports.discovery.onCandidate((peer, isNamed) => {
-      this.#drive(core => isNamed ? core.candidate(this.ports.clock.now(), peer) : core.connected(this.ports.clock.now(), peer))
-    })
+    const listening = this.ports.discovery.onCandidate((peer, isNamed) => { this.#found(peer, isNamed) })
     let timer: Timer | undefined
     const { interval, longestPause } = this.#timings
     let pause = interval / 8
     const tick = (): void => {
       this.#drive(core => {
-        const effects = core.tick(this.ports.clock.now())
+        const effects = core.tick(this.#now)
         // A node may wait for the others of a thousand namespaces, so ticks become rarer while they bring nothing new.
         pause = effects.send.length + effects.progress.length > 0 ? interval / 8 : Math.min(longestPause, pause * 1.5)
+        // Only now, because further ticks would lengthen the queue in which this one has waited.
+        if (this.#onOutcome !== undefined) timer = this.ports.clock.setTimer(pause, tick)
         return effects
       })
-      timer = this.ports.clock.setTimer(pause, tick)
     }
     try {
-      await this.#run(core => core.activate(this.ports.clock.now(), isUnknown))
-      for (const peer of this.ports.discovery.candidates()) this.#drive(core => core.candidate(this.ports.clock.now(), peer))
+      await this.#run(core => core.activate(this.#now, isUnknown))
+      for (const peer of this.ports.discovery.candidates()) this.#found(peer, true)
       tick()
       return this.#toOutcome(await promise, core)
     } catch (error) {
@@ -177,7 +181,7 @@ export class Formation implements AsyncDisposable {
    */
   setFormed (clusterId: Uint8Array): void {
     this.#formed = clusterId
-    if (this.#core !== undefined) this.#drive(core => core.setFormed(this.ports.clock.now(), clusterId))
+    if (this.#core !== undefined) this.#drive(core => core.setFormed(this.#now, clusterId))
   }
 
   /**
@@ -199,6 +203,18 @@ export class Formation implements AsyncDisposable {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
+  /** The time for the rules. It stands still while a step waits for its turn, because that wait is no silence of a peer. */
+  get #now (): number { return this.ports.share.now() }
+
+  #found (peer: string, isNamed: boolean): void {
+    if (this.#lastFinds.get(peer) === isNamed) return
+    this.#enqueue(core => {
+      this.#lastFinds.delete(peer)
+      return isNamed ? core.candidate(this.#now, peer) : core.connected(this.#now, peer)
+    }).catch(this.#onFailedStep)
+    this.#lastFinds.set(peer, isNamed)
+  }
+
   #read (message: Uint8Array): PeerView {
     const view = decodeView(message)
     if (view.hasBacklog === true) this.ports.slots.notePeerBacklog()
@@ -215,7 +231,9 @@ export class Formation implements AsyncDisposable {
   }
 
   async #makeCore (): Promise<FormationCore> {
-    const { promises, namespace, self, clock, random } = this.ports
+    const { promises, namespace, self, random, share } = this.ports
+    if (share.isOver) await share.turn()
+    this.#closing.throwIfAborted()
     const saved = await promises.load()
     const record = saved !== undefined ? decodeRecord(saved, namespace) : { incarnation: self.incarnation, floor: 0 }
     // The incarnation must be durable before a peer learns of it. If a founder crashed and came back under another incarnation, a founder
@@ -234,8 +252,8 @@ export class Formation implements AsyncDisposable {
       silences: this.ports.silences,
       usesDht: this.ports.search !== undefined,
       load: () => this.ports.slots.load
-    }, clock.now())
-    if (this.#formed !== undefined) core.setFormed(clock.now(), this.#formed)
+    }, this.#now)
+    if (this.#formed !== undefined) core.setFormed(this.#now, this.#formed)
     this.#core = core
     return core
   }
@@ -259,25 +277,33 @@ export class Formation implements AsyncDisposable {
    * the encoded view of this node after the step.
    */
   #run (step: Step, onView?: (view: Uint8Array) => void): Promise<void> {
-    if (this.#queued >= MAX_QUEUE) {
-      return Promise.reject(new BusyError(`Formation of ${this.ports.namespace} has ${MAX_QUEUE} messages waiting: try again later`))
-    }
+    this.#lastFinds.clear()
+    return this.#enqueue(step, onView)
+  }
+
+  #enqueue (step: Step, onView?: (view: Uint8Array) => void): Promise<void> {
+    const { share } = this.ports
     this.#queued++
     const done = this.#queue.then(async () => {
+      if (!this.#closing.aborted && share.isOver) await share.turn()
       this.#closing.throwIfAborted()
       if (this.#broken !== undefined) throw this.#broken
       const core = await this.#load()
       const effects = step(core)
-      if (effects.save) await this.#save(core.record)
+      if (effects.save) {
+        await this.#save(core.record)
+        // One sync of the disk ends the saves of many namespaces.
+        if (share.isOver) await share.turn()
+      }
       for (const [phase, detail] of effects.progress) this.ports.onProgress(phase, detail)
       if (effects.send.length > 0 || onView !== undefined) {
-        const view = encodeView({ ...core.view(this.ports.clock.now()), ...this.ports.slots.hasBacklog ? { hasBacklog: true } : {} })
+        const view = encodeView({ ...core.view(this.#now), ...this.ports.slots.hasBacklog ? { hasBacklog: true } : {} })
         for (const peer of effects.send) this.#send(peer, view, core.question)
         onView?.(view)
       }
       for (const peer of effects.witnesses ?? []) this.#askWitness(peer, core.question)
       if (effects.search === true) this.#search()
-      if (this.#onOutcome !== undefined) this.ports.onGap(core.gap(this.ports.clock.now()))
+      if (this.#onOutcome !== undefined) this.ports.onGap(core.gap(this.#now))
       if (effects.isKeptOut === true) this.ports.onRefusingEntry?.()
       if (core.isGreeted && effects.outcome?.kind !== 'refused') this.#greeting.resolve()
       if (effects.outcome !== undefined) this.#onOutcome?.(effects.outcome)
@@ -303,11 +329,10 @@ export class Formation implements AsyncDisposable {
   }
 
   /** Runs a step whose result nobody awaits. */
-  #drive (step: Step): void {
-    this.#run(step).catch((error: unknown) => {
-      if (error instanceof BusyError || this.#closing.aborted) return // The next tick repeats the work.
-      this.#onBroken?.(isError(error) ? error : new Error(String(error)))
-    })
+  #drive (step: Step): void { this.#run(step).catch(this.#onFailedStep) }
+
+  readonly #onFailedStep = (error: unknown): void => {
+    if (!this.#closing.aborted) this.#onBroken?.(isError(error) ? error : new Error(String(error)))
   }
 
   #send (peer: string, message: Uint8Array, question: number): void {
@@ -322,7 +347,7 @@ export class Formation implements AsyncDisposable {
     this.#exchange(peer, message, question).catch((error: unknown) => {
       if (isRefusal(error)) this.#noteRefusal(peer, error)
       this.#drive(core => {
-        const now = this.ports.clock.now()
+        const now = this.#now
         if (!isRefusal(error)) return core.failed(now, peer, question)
         return core.refused(now, peer, question, mayHaveGroup(error) ? error.message : undefined)
       })
@@ -341,22 +366,23 @@ export class Formation implements AsyncDisposable {
    */
   async #exchange (peer: string, message: Uint8Array, question: number): Promise<void> {
     const { answer, repeat } = this.#timings
-    let endsAt = this.ports.clock.now() + answer
+    let endsAt = this.#now + answer
     let timer: Timer | undefined
     try {
       await new Promise<void>((resolve, reject) => {
         const again = (): void => {
-          if (this.#closing.aborted || this.ports.clock.now() >= endsAt) {
+          if (this.#closing.aborted || this.#now >= endsAt) {
             reject(new Error(`no answer within ${answer} ms`))
             return
           }
           timer = this.ports.clock.setTimer(repeat, again)
-          if (this.ports.slots.isCongested) return
+          // The response may be among the steps that wait.
+          if (this.ports.slots.isCongested || this.ports.share.isWaiting) return
           this.#answer(() => NOTHING).then(async view => { await this.#ask(peer, view, this.#core!.question) }).then(resolve, reject)
         }
         timer = this.ports.clock.setTimer(repeat, again)
         // The time for which the question has waited on this node is no silence of the peer.
-        this.#ask(peer, message, question, () => { endsAt = this.ports.clock.now() + answer }).then(resolve, reject)
+        this.#ask(peer, message, question, () => { endsAt = this.#now + answer }).then(resolve, reject)
       })
     } finally {
       timer?.cancel()
@@ -406,7 +432,7 @@ export class Formation implements AsyncDisposable {
     try {
       const view = this.#read(await this.ports.request(peer, message, options))
       this.ports.silences?.answered(peer)
-      await this.#run(core => core.receive(this.ports.clock.now(), peer, view, question))
+      await this.#run(core => core.receive(this.#now, peer, view, question))
     } catch (error) {
       if (error instanceof UnknownNamespaceError || isRefusal(error)) this.ports.silences?.answered(peer)
       if (!(error instanceof UnknownNamespaceError)) throw error
@@ -421,20 +447,16 @@ export class Formation implements AsyncDisposable {
     // A peer without the namespace needs no newer view. Under load, the second request would double the work that causes it.
     const running = this.#inflight.get(peer)
     if (running !== undefined && question === this.#core?.question) running.again = false
-    await this.#run(core => core.absent(this.ports.clock.now(), peer, question, absence))
+    await this.#run(core => core.absent(this.#now, peer, question, absence))
   }
 
   #search (): void {
-    // The step waits for room in the queue, because no tick would repeat it.
-    void this.ports.search?.(this.#timings.patience).then(async () => {
-      while (this.#queued >= MAX_QUEUE) await this.#queue
-      this.#drive(core => core.searched(this.ports.clock.now()))
-    })
+    void this.ports.search?.(this.#timings.patience).then(() => { this.#drive(core => core.searched(this.#now)) })
   }
 
   #askWitness (peer: string, question: number): void {
     this.ports.witness(peer, { timeoutMs: this.#timings.answer }).then(
-      peers => { this.#drive(core => core.witnessed(this.ports.clock.now(), peer, question, peers)) },
+      peers => { this.#drive(core => core.witnessed(this.#now, peer, question, peers)) },
       () => {} // The core asks again, and founds nothing meanwhile.
     )
   }

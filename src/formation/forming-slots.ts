@@ -1,12 +1,14 @@
+import { admits } from '../base/async/admission.js'
+import type { Admission, UpkeepDelay } from '../base/async/admission.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 
-/** Maximum number of namespaces of a node that form at the same time. */
-const SLOTS = 32
+/** Number of namespaces of a node that form at the same time. */
+const SLOTS: Admission = { least: 8, most: 32 }
 /**
  * Maximum number of further namespaces that form because another node waits for this one. A node that comes late is called for all of
  * them, and each lengthens the turns of the event loop, which delays the groups that already run.
  */
-const MAX_CALLED = SLOTS
+const MAX_CALLED = SLOTS.most
 /** A namespace that has no leader by then waits for other nodes, and no longer holds up the next one. */
 const STALLED_MS = 2_000
 /** A response that takes this long has waited in a queue. */
@@ -20,7 +22,7 @@ const BUSY = { namespaces: 8, ms: 30_000 }
 
 /**
  * Lets the namespaces of a node form a few at a time. If a thousand did so at once, each step of one would wait for all the others, until
- * timeouts caused even more work.
+ * timeouts caused even more work. The number of slots follows how long steps wait.
  *
  * They start in the order of their names, or when a peer that forms the same namespace calls. So nodes that join the same namespaces work
  * on the same ones at the same time, also if one of them is slower.
@@ -39,13 +41,15 @@ export class FormingSlots {
   #isSorted = true
   /** The times at which the groups were founded that have no leader yet, by namespace. */
   readonly #electing = new Map<string, number>()
-  #free = SLOTS
+  #taken = 0
   #called = 0
   #forming = 0
   #changedAt = -Infinity
   #congestedAt = -Infinity
 
-  constructor (private readonly clock: Clock, private readonly searches: { readonly hasBacklog: boolean }) {}
+  constructor (
+    private readonly clock: Clock, private readonly searches: { readonly hasBacklog: boolean }, private readonly scheduler: UpkeepDelay
+  ) {}
 
   /** Whether this node has a backlog of searches. */
   get hasBacklog (): boolean { return this.searches.hasBacklog }
@@ -74,16 +78,19 @@ export class FormingSlots {
    * How many times more namespaces are forming than have a slot. Those without one wait for other nodes, and ask them that much less often.
    * At least 1.
    */
-  get load (): number { return Math.max(1, this.#forming / SLOTS) }
+  get load (): number { return Math.max(1, this.#forming / SLOTS.most) }
 
   /** Whether many namespaces are forming, and they make progress or wait for congested peers. */
   get isBusy (): boolean { return this.#forming > BUSY.namespaces && (this.isCongested || this.clock.now() - this.#changedAt < BUSY.ms) }
 
-  /** Resolves when the namespace may start. Returns a function to call when it has a leader. Rejects with the reason of `signal`. */
-  async enter (namespace: string, signal: AbortSignal): Promise<() => void> {
+  /**
+   * Resolves when the namespace may start. Returns a function to call when it has a leader. Rejects with the reason of `signal`.
+   * `ownClock` stands still while the steps of the namespace wait for their turn, because it has not stalled then.
+   */
+  async enter (namespace: string, signal: AbortSignal, ownClock: Pick<Clock, 'now'> = this.clock): Promise<() => void> {
     signal.throwIfAborted()
     let isCalled = false
-    if (this.#free > 0) this.#free--
+    if (this.#waiting.size === 0 && admits(this.#taken, SLOTS, this.scheduler)) this.#taken++
     else isCalled = await this.#wait(namespace, signal)
     this.#forming++
     this.#changedAt = this.clock.now()
@@ -94,12 +101,14 @@ export class FormingSlots {
       timer.cancel()
       timer = undefined
       if (isCalled) this.#called--
-      else this.#startNext()
+      else this.#taken--
+      this.#startNext()
     }
     const heldUntil = this.clock.now() + MAX_HELD_MS
+    const stalledAt = ownClock.now() + STALLED_MS
     const releaseIfStalled = (): void => {
-      const isSlow = this.isCongested || this.#hasLateElection
-      if (isSlow && this.clock.now() < heldUntil) timer = this.clock.setTimer(STALLED_MS, releaseIfStalled)
+      const leftMs = this.isCongested || this.#hasLateElection ? STALLED_MS : Math.round(stalledAt - ownClock.now())
+      if (leftMs > 0 && this.clock.now() < heldUntil) timer = this.clock.setTimer(Math.max(leftMs, STALLED_MS / 10), releaseIfStalled)
       else release()
     }
     timer = this.clock.setTimer(STALLED_MS, releaseIfStalled)
@@ -118,17 +127,11 @@ export class FormingSlots {
     if (this.#called < MAX_CALLED && !this.hasBacklog) this.#waiting.get(namespace)?.(true)
   }
 
-  /** Gives a slot to the next namespace. */
+  /** Gives the free slots to the next namespaces. */
   #startNext (): void {
     if (!this.#isSorted) this.#order.sort((a, b) => a < b ? 1 : -1)
     this.#isSorted = true
-    for (let next = this.#order.pop(); next !== undefined; next = this.#order.pop()) {
-      const start = this.#waiting.get(next)
-      if (start === undefined) continue
-      start(false)
-      return
-    }
-    this.#free++
+    while (this.#order.length > 0 && admits(this.#taken, SLOTS, this.scheduler)) this.#waiting.get(this.#order.pop() as string)?.(false)
   }
 
   /** Resolves with true if the namespace was called, and with false if it has got a slot. */
@@ -146,6 +149,7 @@ export class FormingSlots {
       this.#waiting.set(namespace, isCalled => {
         end()
         if (isCalled) this.#called++
+        else this.#taken++
         resolve(isCalled)
       })
       this.#order.push(namespace)

@@ -1,10 +1,12 @@
+import { admits } from '../base/async/admission.js'
+import type { UpkeepDelay } from '../base/async/admission.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 
 /** Number of queries that may always run at the same time. Each one opens streams to several peers. */
 const AT_ONCE = 4
 /** The same while callers wait and the process has time to spare. A peer accepts 32 streams of the DHT on a connection. */
 const MAX_AT_ONCE = 16
-/** Interval at which one more of those starts, in ms. The process is busy if this timer takes twice as long. */
+/** Interval at which one more of those starts, in ms. The process is busy if steps wait long, or if this timer takes twice as long. */
 const RAMP_MS = 20
 /** Queries for which no caller waits may start this many at once, and then one in each interval. A query costs several ms of CPU time. */
 const BURST = 8
@@ -46,7 +48,9 @@ export class QueryQueue {
   #ramp: Timer | undefined
 
   /** `onEnded` is called after each query, before the next one is chosen. */
-  constructor (private readonly clock: Pick<Clock, 'now' | 'setTimer'>, private readonly onEnded: () => void) {
+  constructor (
+    private readonly clock: Pick<Clock, 'now' | 'setTimer'>, private readonly scheduler: UpkeepDelay, private readonly onEnded: () => void
+  ) {
     this.#refilledAt = clock.now()
   }
 
@@ -87,7 +91,8 @@ export class QueryQueue {
     const since = this.clock.now()
     this.#ramp ??= this.clock.setTimer(RAMP_MS, () => {
       this.#ramp = undefined
-      if (this.clock.now() - since < 2 * RAMP_MS) this.#startFrom(['continued', 'awaited'])
+      const hasTime = admits(this.#running, { least: AT_ONCE, most: MAX_AT_ONCE }, this.scheduler)
+      if (hasTime && this.clock.now() - since < 2 * RAMP_MS) this.#startFrom(['continued', 'awaited'])
       this.#pump()
     })
   }

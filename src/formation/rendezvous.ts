@@ -4,11 +4,13 @@ import * as Digest from 'multiformats/hashes/digest'
 import { backoffMs } from '../base/async/backoff.js'
 import { defer } from '../base/async/deferred.js'
 import { limited, LinkedSignal } from '../base/async/signals.js'
+import { TimedShare } from '../base/async/timed-share.js'
 import { FRESH_ATTEMPT_MS, GREETING_MS } from './pure/timings.js'
 import { elapsed } from './pure/wording.js'
 import { QueryQueue } from './query-queue.js'
 import type { Lane, Query } from './query-queue.js'
 import type { Clock, Timer } from '../base/async/clock.js'
+import type { Scheduler } from '../base/async/scheduler.js'
 import type { Deadlines } from '../base/async/signals.js'
 import type { Deferred } from '../base/async/deferred.js'
 import type { KeyRing } from '../crypto/index.js'
@@ -95,6 +97,7 @@ export interface RendezvousInit {
   /** Absent: each founder waits for a DHT that does not work anew. */
   readonly silence?: DhtSilence | undefined
   readonly clock: Clock
+  readonly scheduler: Pick<Scheduler, 'upkeep' | 'upkeepDelayMs'>
   readonly deadlines: Deadlines
   readonly random: () => number
   readonly log: Logger
@@ -143,9 +146,10 @@ export class Rendezvous {
   readonly #surroundings: Surroundings
 
   constructor (private readonly init: RendezvousInit) {
-    this.#queue = new QueryQueue(init.clock, () => { this.#confirmByWholeMesh() })
+    this.#queue = new QueryQueue(init.clock, init.scheduler, () => { this.#confirmByWholeMesh() })
     this.#surroundings = {
       queue: this.#queue,
+      share: new TimedShare(init.scheduler.upkeep('dht'), init.clock),
       workedAt: -Infinity,
       gaveUpAt: -Infinity,
       hurry: task => { this.#hurry(task) },
@@ -199,6 +203,8 @@ export class Rendezvous {
 
 interface Surroundings extends RendezvousInit {
   readonly queue: QueryQueue
+  /** Each query of any namespace begins in a turn of it. */
+  readonly share: TimedShare
   /** End of the last query of any namespace that has worked. */
   workedAt: number
   /** Time at which a founder last went on without a search. */
@@ -217,6 +223,8 @@ interface Confirmation {
   readonly limitMs: number
   /** Start of the time limit. It moves on while this namespace waits for its turn behind queries that work. */
   since: number
+  /** The time for which queries had waited for the scheduler when `since` was last moved, in ms. */
+  waitedMs: number
   limit?: Timer
   /** Time at which `limit` should fire. */
   dueAt: number
@@ -317,9 +325,9 @@ export class Registration {
    * before counts, but the namespace gets a fresh attempt.
    */
   async confirm (limitMs: number): Promise<void> {
-    const { clock, routing, confirming } = this.around
+    const { clock, routing, confirming, share: { waitedMs } } = this.around
     if (this.#isClosed || this.#searchedAt >= Math.max(clock.now() - RECENT_MS, routing.countsSince())) return
-    const waiting = this.#confirmation ??= { result: defer(), limitMs, since: clock.now(), dueAt: Infinity }
+    const waiting = this.#confirmation ??= { result: defer(), limitMs, since: clock.now(), waitedMs, dueAt: Infinity }
     confirming.add(this)
     const peers = routing.wholeMesh()
     const task = this.#isFindable ? this.#searching : this.#announcing
@@ -365,9 +373,14 @@ export class Registration {
   }
 
   #limit (waiting: Confirmation): void {
-    const { clock, deadlines, silence, workedAt } = this.around
+    const { clock, deadlines, silence, workedAt, share: { waitedMs } } = this.around
     const now = clock.now()
-    // An attempt during which this process stood still says nothing about the DHT.
+    // Neither the time in which queries have waited for the scheduler, nor an attempt during which this process stood still, says
+    // anything about the DHT.
+    const excusedMs = waitedMs - waiting.waitedMs
+    waiting.waitedMs = waitedMs
+    waiting.since = Math.min(now, waiting.since + excusedMs)
+    if (waiting.begunAt !== undefined) waiting.begunAt = Math.min(now, waiting.begunAt + excusedMs)
     if (waiting.begunAt !== undefined && now - waiting.dueAt > LATE_MS) waiting.begunAt = now
     const { begunAt } = waiting
     if (begunAt === undefined) waiting.since = Math.max(waiting.since, workedAt)
@@ -520,7 +533,9 @@ class Task implements Query {
     const running = this.#running = new AbortController()
     this.#state = 'running'
     using ending = new LinkedSignal([stopping, running.signal])
-    const pause = await this.query(ending.signal)
+    const { share } = this.around
+    if (share.isOver) await share.turn()
+    const pause = ending.signal.aborted ? 0 : await this.query(ending.signal)
     this.#running = undefined
     this.#state = 'waiting'
     if (this.registration.isClosed || stopping.aborted) return

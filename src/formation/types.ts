@@ -4,6 +4,7 @@ import type { Absence, FormationPhase, Gap, PeerSilences } from './pure/core-typ
 import type { EntryPoint } from './pure/entries.js'
 import type { WitnessedPeer } from './pure/witnesses.js'
 import type { Clock } from '../base/async/clock.js'
+import type { TimedShare } from '../base/async/timed-share.js'
 import type { Entry, MemberChange, MemberId, RaftStatus } from '../raft/types.js'
 
 /** Bootstrap options with every default filled in. */
@@ -57,6 +58,8 @@ export interface FormationPorts {
   readonly self: { readonly peer: string, readonly incarnation: string }
   readonly namespace: string
   readonly clock: Clock
+  /** Each step takes a turn of it. */
+  readonly share: TimedShare
   /** Returns a random number in [0, 1). Used only for the jitter of retries. */
   readonly random: () => number
   /**

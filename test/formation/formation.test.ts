@@ -1,15 +1,17 @@
 import { afterEach, describe, expect, it } from 'vitest'
+import { TimedShare } from '../../src/base/async/timed-share.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { FormationError, InvalidArgumentError, MalformedFrameError, ProtocolVersionError, UnavailableError, UnknownNamespaceError } from '../../src/errors.js'
+import { BusyError, FormationError, InvalidArgumentError, MalformedFrameError, ProtocolVersionError, UnavailableError, UnknownNamespaceError } from '../../src/errors.js'
 import { decodeView, encodeView } from '../../src/formation/codec.js'
 import { FormingSlots } from '../../src/formation/forming-slots.js'
 import { Formation } from '../../src/formation/formation.js'
 import { FormationView } from '../../src/formation/pb/formation.js'
 import { decodeConfiguration } from '../../src/raft/configuration.js'
 import { ManualClock, quiet } from './clock.js'
+import { SlowScheduler } from './slow-scheduler.js'
 import { generator } from './world.js'
 import type { Absence } from '../../src/formation/pure/core-types.js'
-import type { FormationOptions, FormationOutcome, QuestionOptions } from '../../src/formation/types.js'
+import type { CandidateListener, FormationOptions, FormationOutcome, QuestionOptions } from '../../src/formation/types.js'
 import type { PeerView } from '../../src/formation/pure/view.js'
 
 const auto: FormationOptions = { mode: 'auto', timeout: 10_000, threshold: 0.8 }
@@ -46,13 +48,18 @@ class Node {
   requests = 0
   readonly searches = { hasBacklog: false }
   readonly slots: FormingSlots
+  readonly scheduler: SlowScheduler
+  /** Tells the running formation of a peer. */
+  find: CandidateListener = () => {}
 
   constructor (mesh: Mesh, readonly peer: string, options: FormationOptions, readonly disk: Disk, incarnation: string) {
-    this.slots = new FormingSlots(mesh.clock, this.searches)
+    this.scheduler = new SlowScheduler(mesh.clock)
+    this.slots = new FormingSlots(mesh.clock, this.searches, this.scheduler)
     this.formation = new Formation({
       self: { peer, incarnation },
       namespace: '/raft/test',
       clock: mesh.clock,
+      share: new TimedShare(this.scheduler.upkeep(), mesh.clock),
       random: generator(peer.length * 7 + peer.charCodeAt(peer.length - 1)),
       request: async (to, message) => {
         this.requests++
@@ -89,7 +96,13 @@ class Node {
           disk.record = record
         }
       },
-      discovery: { candidates: () => [...mesh.nodes.keys(), ...mesh.bystanders], onCandidate: () => () => {} },
+      discovery: {
+        candidates: () => [...mesh.nodes.keys(), ...mesh.bystanders],
+        onCandidate: listener => {
+          this.find = listener
+          return () => {}
+        }
+      },
       onProgress: (phase, detail) => { this.progress.push(`${phase}: ${detail}`) }
     }, options)
   }
@@ -354,6 +367,73 @@ describe('Formation', () => {
     expect(() => mesh.node('A', { ...auto, mode: 'expect' })).toThrow(InvalidArgumentError)
     expect(() => mesh.node('A', { ...auto, mode: 'founders', founders: ['B', 'A'] })).toThrow(InvalidArgumentError)
     mesh.nodes.clear()
+  })
+})
+
+describe('a formation whose steps wait for their turn', () => {
+  const clusterId = new Uint8Array(32).fill(7)
+  const question = encodeView({ record: { incarnation: 'ofJ', floor: 0 }, policy: 'join', contacts: [] })
+
+  // A close waits for the step that has asked for a turn.
+  afterEach(async () => {
+    for (const node of mesh.nodes.values()) node.scheduler.upkeepDelayMs = 0
+    await mesh.clock.advance(10_000)
+  })
+
+  it('does not take that time for the silence of a peer', async () => {
+    mesh = new Mesh()
+    mesh.node('M').formation.setFormed(clusterId)
+    // It responds within the timeout of a request, which is 3 s.
+    mesh.delay = 2_000
+    const node = mesh.node('A', { ...auto, timeout: 1_000 })
+    node.run()
+    await mesh.clock.advance(1_500)
+    // The response comes behind these steps, of which each waits for as long as a peer may be silent.
+    node.scheduler.upkeepDelayMs = 6_000
+    for (let i = 0; i < 100; i++) node.formation.handle('J', question).catch(() => {})
+    await mesh.clock.advance(1_000_000, () => node.outcome !== undefined)
+    expect(node.outcome).toMatchObject({ kind: 'join', clusterId })
+  })
+
+  it('asks a peer that was found while its queue was full', async () => {
+    mesh = new Mesh()
+    const node = mesh.node('A').run()
+    await mesh.clock.advance(100)
+    node.scheduler.upkeepDelayMs = 10
+    const refusals: unknown[] = []
+    for (let i = 0; i < 300; i++) node.formation.handle('J', question).catch((error: unknown) => { refusals.push(error) })
+    await quiet()
+    expect(refusals[0]).toBeInstanceOf(BusyError)
+    mesh.node('M').formation.setFormed(clusterId)
+    node.find('M', true)
+    await mesh.clock.advance(100_000, () => node.outcome !== undefined)
+    expect(node.outcome).toMatchObject({ kind: 'join', clusterId })
+  })
+
+  it('queues one tick, and one step for a peer that is found many times', async () => {
+    mesh = new Mesh()
+    const node = mesh.node('A', { ...auto, mode: 'join' }).run()
+    await mesh.clock.advance(100)
+    node.scheduler.upkeepDelayMs = 10_000
+    for (let i = 0; i < 100; i++) node.find('gone', true)
+    await mesh.clock.advance(9_000)
+    node.scheduler.upkeepDelayMs = 1
+    await mesh.clock.advance(1_150)
+    expect(node.scheduler.turns).toBeLessThan(10)
+  })
+
+  it('founds one group with the others, and does not run a step after its close', async () => {
+    mesh = new Mesh()
+    const nodes = ['A', 'B', 'C'].map(peer => mesh.node(peer, { ...auto, mode: 'expect', expect: 3 }))
+    for (const [i, node] of nodes.entries()) node.run().scheduler.upkeepDelayMs = 30 * 4 ** i
+    await mesh.clock.advance(100_000, () => nodes.every(node => node.outcome !== undefined))
+    for (const node of nodes) expect(founded(node).clusterId).toEqual(founded(nodes[0]).clusterId)
+    const late = expect(nodes[0].formation.handle('J', question)).rejects.toThrow('closed')
+    await quiet()
+    const closing = nodes[0].formation.close()
+    for (const node of nodes) node.scheduler.upkeepDelayMs = 0
+    await mesh.clock.advance(1_000)
+    await Promise.all([late, closing])
   })
 })
 

@@ -5,13 +5,15 @@ import { ManualClock, quiet } from './clock.js'
 let clock: ManualClock
 let slots: FormingSlots
 let searches: { hasBacklog: boolean }
+let scheduler: { upkeepDelayMs: number }
 /** Namespaces that may form, in order, each with the function that gives its slot back. */
 let started: Map<string, () => void>
 
 beforeEach(() => {
   clock = new ManualClock()
   searches = { hasBacklog: false }
-  slots = new FormingSlots(clock, searches)
+  scheduler = { upkeepDelayMs: 0 }
+  slots = new FormingSlots(clock, searches, scheduler)
   started = new Map()
 })
 
@@ -62,6 +64,32 @@ it('starts one without a slot when a peer that forms it calls', async () => {
 })
 
 const enterMany = (count: number): void => { for (let i = 0; i < count; i++) enter(`/a/${String(i).padStart(3, '0')}`) }
+
+it('keeps only a minimum of slots while steps wait long, and starts what a peer calls for', async () => {
+  enterMany(200)
+  await quiet()
+  scheduler.upkeepDelayMs = 500
+  for (const leave of [...started.values()]) leave()
+  await quiet()
+  expect([...started.keys()].slice(32)).toEqual(Array.from({ length: 8 }, (_, i) => `/a/0${32 + i}`))
+  slots.call('/a/150')
+  await clock.advance(2_000) // all of them stall
+  expect(started.size).toBe(32 + 8 + 1 + 8)
+  scheduler.upkeepDelayMs = 0
+  started.get('/a/040')?.()
+  await quiet()
+  expect(started.size).toBe(32 + 8 + 1 + 1 + 32)
+})
+
+it('does not take a namespace for stalled because its own steps have waited', async () => {
+  const { signal } = new AbortController()
+  for (let i = 0; i < 32; i++) await slots.enter(`/${i}`, signal, { now: () => clock.now() / 5 })
+  enter('/next')
+  await clock.advance(9_000)
+  expect(started.size).toBe(0)
+  await clock.advance(2_000)
+  expect(started.size).toBe(1)
+})
 
 it('with a backlog of searches, one starts only when another has a leader, even if a peer calls', async () => {
   searches.hasBacklog = true

@@ -5,6 +5,7 @@ import { Deadlines, pause } from '../../src/base/async/signals.js'
 import { Rendezvous, rendezvousCids } from '../../src/formation/rendezvous.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { ManualClock, quiet } from './clock.js'
+import { SlowScheduler } from './slow-scheduler.js'
 import { generator } from './world.js'
 import type { Registration, Routing } from '../../src/formation/rendezvous.js'
 import type { Logger, PeerId } from '@libp2p/interface'
@@ -66,6 +67,7 @@ class FakeDht {
 let dht: FakeDht
 let clock: ManualClock
 let deadlines: Deadlines
+let scheduler: SlowScheduler
 let rendezvous: Rendezvous
 let found: string[]
 let warnings: string[]
@@ -74,9 +76,10 @@ beforeEach(() => {
   dht = new FakeDht()
   clock = new ManualClock()
   deadlines = new Deadlines(clock)
+  scheduler = new SlowScheduler(clock)
   found = []
   warnings = []
-  rendezvous = new Rendezvous({ routing: dht.routing, clock, deadlines, random: generator(1), log: silent })
+  rendezvous = new Rendezvous({ routing: dht.routing, clock, scheduler, deadlines, random: generator(1), log: silent })
   rendezvous.start()
 })
 afterEach(() => {
@@ -110,6 +113,31 @@ describe('the DHT key of a namespace', () => {
     const places = rendezvousCids('/raft/test', new KeyRing({ keys: [one, two] })).map(String)
     expect(places).toEqual([one, two].flatMap(key => rendezvousCids('/raft/test', new KeyRing(key)).map(String)))
     expect(new Set([...places, ...rendezvousCids('/raft/cron', new KeyRing(one)).map(String), ...rendezvousCids('/raft/test').map(String)]).size).toBe(4)
+  })
+})
+
+describe('a search whose queries wait for the scheduler', () => {
+  const confirm = (): { isOver: boolean } => {
+    const search = { isOver: false }
+    scheduler.upkeepDelayMs = 20_000
+    void rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1e6, ...listening }).confirm(6_000)
+      .then(() => { search.isOver = true })
+    return search
+  }
+
+  it('does not end before it has found the other founder', async () => {
+    dht.providers = [await peerId()]
+    const search = confirm()
+    await clock.advance(100_000, () => search.isOver)
+    expect([search.isOver, found, warnings]).toEqual([true, dht.providers.map(String), []])
+  })
+
+  it('still ends if the DHT does not work', async () => {
+    dht.lonely = true
+    dht.delay = 2_000
+    const search = confirm()
+    await clock.advance(200_000, () => search.isOver)
+    expect([search.isOver, warnings.length]).toEqual([true, 1])
   })
 })
 
@@ -276,7 +304,7 @@ describe('a founder', () => {
       rendezvous.stop()
       failedMs = 60_000
       const silence = { tried: () => {}, worked: () => { failedMs = 0 }, ms: () => failedMs }
-      rendezvous = new Rendezvous({ routing: dht.routing, silence, clock, deadlines, random: generator(1), log: silent })
+      rendezvous = new Rendezvous({ routing: dht.routing, silence, clock, scheduler, deadlines, random: generator(1), log: silent })
     })
 
     it.each([0, 60 * 60_000])('makes one fresh attempt, and warns (queries take %i ms)', async delay => {

@@ -367,6 +367,24 @@ export const formation = [
       seeds: 10
     }
   ]),
+  ...inFile('src/formation/rendezvous.ts', [
+    {
+      name: 'search-ends-while-waiting',
+      bug: 'A search of the DHT ends early, because the time in which its queries waited for the scheduler counts against its limit',
+      find: 'const excusedMs = waitedMs - waiting.waitedMs',
+      replace: 'const excusedMs = 0',
+      caughtBy: 'test/formation/rendezvous.test.ts'
+    }
+  ]),
+  ...inFile('src/formation/formation.ts', [
+    {
+      name: 'roll-call-ends-while-waiting',
+      bug: 'A founder gives up on a peer whose response waits in its own queue',
+      find: 'return this.ports.share.now()',
+      replace: 'return this.ports.clock.now()',
+      caughtBy: 'test/formation/formation.test.ts'
+    }
+  ]),
   ...inFile('src/formation/joiner.ts', [
     {
       name: 'returning-member-waits-for-greeting',

@@ -134,7 +134,7 @@ export class AssembledNode {
     stops.of(names)
     const exchange = stops.of(new PeerExchange({ components, addresses, port, clock, store, log }))
     const silences = stops.of(new Silences({ components, entryPoints: init.entryPoints, dialer, port, clock, log }))
-    const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, deadlines, random, log }))
+    const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, scheduler, deadlines, random, log }))
     const openings = new TaskLimit(inner.openings)
     const outages = new OutageNotice(clock, message => { warn(message, 'outage') })
     this.#rendezvous = rendezvous
@@ -152,7 +152,7 @@ export class AssembledNode {
       kvBudgets: new KvBudgets(inner.kv),
       writeMemory: new WriteMemory(clock, inner.writes),
       backupReceivers: new Map(),
-      forming: new FormingSlots(clock, rendezvous),
+      forming: new FormingSlots(clock, rendezvous, scheduler),
       inquiries: new TaskLimit(inner.inquiries),
       joinings: new Turns(clock, JOININGS, JOINING_MS),
       pauses: stops.of(store && new ProcessPauses(clock)),

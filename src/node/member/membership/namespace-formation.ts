@@ -1,3 +1,4 @@
+import { TimedShare } from '../../../base/async/timed-share.js'
 import { Formation } from '../../../formation/index.js'
 import { FormationRecordStore } from './formation-record.js'
 import { MissingPaths } from './missing-paths.js'
@@ -40,6 +41,8 @@ export class NamespaceFormation {
   readonly record: FormationRecordStore
   /** Exists only until the group has a leader, and while a peer gets an answer. */
   #formation: Formation | undefined
+  /** The share of `#formation`, which is dropped with it. */
+  #share: TimedShare | undefined
   /** Exists only while this node follows no leader. */
   #missingPaths: MissingPaths | undefined
   /** See `Findings.missingVoters`. */
@@ -113,7 +116,7 @@ export class NamespaceFormation {
 
   async form (signal: AbortSignal): Promise<FormationOutcome> {
     const { member, node, options, peers } = this.init
-    this.#leaveSlot = await node.forming.enter(member.namespace, signal)
+    this.#leaveSlot = await node.forming.enter(member.namespace, signal, this.#steps)
     // Only groups with the built-in KV can merge, should another group turn up after all.
     const mayHurry = options.machine === undefined && options.hasBootstrapTimeout !== true && node.isUnknown !== undefined
     const isUnknown = mayHurry && await node.isUnknown()
@@ -188,7 +191,12 @@ export class NamespaceFormation {
   /** A node may have thousands of groups. So it keeps no state of formation that is on disk, and that nobody needs now. */
   #dropFormation (): void {
     const formation = this.#formation
-    formation?.rest(() => { if (this.#formation === formation) this.#formation = undefined })
+    formation?.rest(() => { if (this.#formation === formation) this.#formation = this.#share = undefined })
+  }
+
+  get #steps (): TimedShare {
+    const { member, node } = this.init
+    return this.#share ??= new TimedShare(node.scheduler.upkeep(member.namespace), node.clock)
   }
 
   get #paths (): MissingPaths {
@@ -240,6 +248,7 @@ export class NamespaceFormation {
       self: { peer: node.self.toString(), incarnation: this.#storage.identity?.incarnation ?? node.newId() },
       namespace,
       clock,
+      share: this.#steps,
       random,
       request: async (peer, message, { timeoutMs }) => {
         const formation = { message: message as Uint8Array<ArrayBuffer> }

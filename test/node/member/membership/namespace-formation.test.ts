@@ -1,4 +1,5 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
+import { UNLIMITED_SHARE } from '../../../../src/base/async/scheduler.js'
 import { FormingSlots } from '../../../../src/formation/index.js'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { expect, it } from 'vitest'
@@ -20,7 +21,8 @@ it('a node that was just removed still tells new nodes that there is a group', a
     random: () => 0.5,
     newId: () => '0123456789abcdef',
     store: { batch: async () => {} },
-    forming: new FormingSlots(new ManualClock(), { hasBacklog: false }),
+    forming: new FormingSlots(new ManualClock(), { hasBacklog: false }, { upkeepDelayMs: 0 }),
+    scheduler: { upkeep: () => UNLIMITED_SHARE },
     exchange: { enter: () => {}, leave: () => {}, tell: () => {}, isApart: () => false },
     names: { enter: () => {}, leave: () => {} },
     rendezvous: { enter: () => ({ setSettled: () => {}, close: () => {} }) }
