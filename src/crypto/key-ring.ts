@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto'
+import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { emitWarning } from '../base/warn.js'
 import { isBytes, isPromise } from '../base/realms.js'
 import { EncryptionKeyError } from '../errors.js'
@@ -30,10 +30,15 @@ export class EncryptionKey {
   readonly id: string
   readonly #idBytes: Uint8Array
   readonly #secret: Uint8Array
+  /** A program may join a thousand namespaces with one secret in one turn of the event loop. Its id is then derived only once. */
+  static #last: WeakRef<EncryptionKey> | undefined
 
   constructor (secret: Secret) {
     this.#secret = secretBytes(secret)
-    this.#idBytes = deriveKey(this.#secret, 'key id', NO_SALT, [], KEY_ID_BYTES)
+    const last = EncryptionKey.#last?.deref()
+    const isSame = last !== undefined && last.#secret.length === this.#secret.length && timingSafeEqual(last.#secret, this.#secret)
+    this.#idBytes = isSame ? last.#idBytes : deriveKey(this.#secret, 'key id', NO_SALT, [], KEY_ID_BYTES)
+    if (!isSame) EncryptionKey.#last = new WeakRef(this)
     this.id = hex(this.#idBytes)
   }
 

@@ -238,7 +238,10 @@ export class Formation implements AsyncDisposable {
     const record = saved !== undefined ? decodeRecord(saved, namespace) : { incarnation: self.incarnation, floor: 0 }
     // The incarnation must be durable before a peer learns of it. If a founder crashed and came back under another incarnation, a founder
     // set that others have promised with the old one could never be founded.
-    if (saved === undefined) await this.#save(record)
+    if (saved === undefined) {
+      await this.#joinConvoy()
+      await this.#save(record)
+    }
     const { mode, expect, founders, maxFounders, timeout, threshold } = this.options
     const core = new FormationCore({
       namespace, self: self.peer, record, random, timeout, threshold, ...policyOf(this.options), ...this.#timings,
@@ -291,12 +294,14 @@ export class Formation implements AsyncDisposable {
       const core = await this.#load()
       const effects = step(core)
       if (effects.save) {
+        await this.#joinConvoy()
         await this.#save(core.record)
         // One sync of the disk ends the saves of many namespaces.
         if (share.isOver) await share.turn()
       }
       for (const [phase, detail] of effects.progress) this.ports.onProgress(phase, detail)
       if (effects.send.length > 0 || onView !== undefined) {
+        await this.#joinConvoy()
         const view = encodeView({ ...core.view(this.#now), ...this.ports.slots.hasBacklog ? { hasBacklog: true } : {} })
         for (const peer of effects.send) this.#send(peer, view, core.question)
         onView?.(view)
@@ -313,6 +318,11 @@ export class Formation implements AsyncDisposable {
     })
     this.#queue = done.catch(() => {}) // The caller gets the error; the queue continues.
     return done
+  }
+
+  #joinConvoy (): Promise<void> | undefined {
+    const departure = this.ports.slots.convoy.join()
+    return departure && this.ports.share.timed(departure)
   }
 
   async #save (record: FormationRecord): Promise<void> {

@@ -1,4 +1,5 @@
 import { admits } from '../base/async/admission.js'
+import { Convoy } from '../base/async/convoy.js'
 import type { Admission, UpkeepDelay } from '../base/async/admission.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 
@@ -34,6 +35,7 @@ const BUSY = { namespaces: 8, ms: 30_000 }
  * and each further group would add elections that time out.
  */
 export class FormingSlots {
+  readonly convoy: Convoy
   /** Functions that start the namespaces that wait for a slot. `isCalled`: without a slot. */
   readonly #waiting = new Map<string, (isCalled: boolean) => void>()
   /** Their names, the next one last. Also has the names of some that do not wait any more. */
@@ -49,7 +51,7 @@ export class FormingSlots {
 
   constructor (
     private readonly clock: Clock, private readonly searches: { readonly hasBacklog: boolean }, private readonly scheduler: UpkeepDelay
-  ) {}
+  ) { this.convoy = new Convoy(clock, scheduler) }
 
   /** Whether this node has a backlog of searches. */
   get hasBacklog (): boolean { return this.searches.hasBacklog }

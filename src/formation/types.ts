@@ -81,7 +81,7 @@ export interface FormationPorts {
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   entryPoints: () => readonly EntryPoint[]
   /** Shared by all namespaces of the node. */
-  readonly slots: Pick<FormingSlots, 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
+  readonly slots: Pick<FormingSlots, 'convoy' | 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
   /** Shared likewise. Absent: each founding waits for a silent peer anew. */
   readonly silences?: PeerSilences | undefined
   /** The formation record on disk. `save` resolves once the record is synced. */

@@ -219,6 +219,8 @@ export interface KvState {
   leaseKeyCount: (lease: number) => number
   /** Returns the claim of the ticket or the take that a lease was granted for, in hex. */
   leaseClaim: (lease: number) => string | undefined
+  /** Number of leases. */
+  readonly leaseCount: number
   /** Returns the number of leases that count for a client. */
   leasesOf: (owner: string) => number
   /** Returns keys that are attached to the lease, at most `limit`. Without `share`, it waits for no turn. */

@@ -1,7 +1,7 @@
 import type { Scheduler } from './scheduler.js'
 
 /** Wait of a step of upkeep from which the node has admitted enough such work, in ms. */
-export const ADMISSION_DELAY_MS = 20
+export const ADMISSION_DELAY_MS = 50
 
 export type UpkeepDelay = Pick<Scheduler, 'upkeepDelayMs'>
 

@@ -21,13 +21,13 @@ export class TimedShare implements Pick<Share, 'isOver' | 'turn'> {
   /** Returns the time of a clock that stands still while a step waits. */
   now (): number { return (this.isWaiting ? this.#since : this.clock.now()) - this.#waitedMs }
 
-  turn (): Promise<void> {
+  turn (): Promise<void> { return this.timed(this.share.turn()) }
+
+  /** Counts another wait within this node like one for a turn. */
+  timed (wait: Promise<void>): Promise<void> {
     if (this.#waiting++ === 0) this.#since = this.clock.now()
-    return new Promise(resolve => {
-      this.share.run(() => {
-        if (--this.#waiting === 0) this.#waitedMs += this.clock.now() - this.#since
-        resolve()
-      })
-    })
+    // No promise of its own, which would begin the step only after the scheduler has looked at the clock.
+    void wait.then(() => { if (--this.#waiting === 0) this.#waitedMs += this.clock.now() - this.#since })
+    return wait
   }
 }

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, messageOf, UnknownOutcomeError } from '../../errors.js'
+import { prefixRange } from '../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { encodeKvCommand, isPlainWrite, quotaBudget } from '../../machine/index.js'
 import { hasDatedPush } from '../../machine/kv/definitions/dated-pushes.js'
@@ -36,6 +37,7 @@ export interface LocalKvInit extends FreshStateInit {
   readonly options: Pick<ResolvedJoinOptions, 'history' | 'fixedLimits' | 'machine' | 'timings'>
   readonly log: Log
   readonly share: Share
+  readonly onRead?: () => void
   readonly makeScheduler: () => CronScheduler
   readonly exchangeClocks: ClockKeeperInit['exchange']
 }
@@ -88,6 +90,17 @@ export class LocalKv {
 
   /** Whether a caller waits for a change on this member, or has read from it lately. */
   get hasReaders (): boolean { return (this.#open?.feed.waiting ?? 0) > 0 || this.init.clock.now() - this.#readAt < READERS_STAY_MS }
+
+  get hasLeases (): boolean { return (this.#open?.state.leaseCount ?? 0) > 0 }
+
+  /** Resolves with undefined if the rows cannot be read. The group reports such a failure by itself. */
+  async hasCronJobs (): Promise<boolean | undefined> {
+    const { gte: from, lt: to } = prefixRange(CRON_ROWS)
+    return await this.#open?.state.rows({ from, to, limit: 1 }).then(({ rows }) => rows.length > 0, (error: unknown) => {
+      this.init.log('cron: the rows of the jobs cannot be read: %s', messageOf(error))
+      return undefined
+    })
+  }
 
   /** The last revision that this member has applied. Undefined while no KV is open. */
   get revision (): number | undefined { return this.#open?.state.revision }
@@ -207,6 +220,7 @@ export class LocalKv {
   /** Resolves with the KV once this member has applied everything that the consistency asks for. */
   readable (wanted: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
     this.#readAt = this.init.clock.now()
+    this.init.onRead?.()
     return whenFresh(this.init, () => this.#open, wanted, options, readableOf)
   }
 

@@ -1,5 +1,5 @@
 import { hex } from '../../base/bytes.js'
-import { KeyLayout, nodeKey } from '../../storage/index.js'
+import { KeyLayout, nodeKey, Slots } from '../../storage/index.js'
 import { BackgroundWrites, nodeRows } from './node-rows.js'
 import type { Log } from '../../base/log.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
@@ -39,6 +39,11 @@ export class GroupsOnDisk {
     this.#writes.add(async () => [{ type: 'put', key: keyOf(namespace), value: Buffer.from(text) }])
   }
 
+  /** Like `record`, for a namespace that is not loaded yet. Its keys may have changed since it was last open. */
+  async recordIfStored (namespace: string, digests: readonly Uint8Array[]): Promise<void> {
+    if (await this.#hasGroup(namespace)) this.record(namespace, digests)
+  }
+
   /** Deletes the digests of the namespaces that have no group on disk any more. It skips those of which a digest is `isOpen`. */
   prune (isOpen: (digest: Uint8Array) => boolean): void {
     const isClosed = (namespace: string): boolean => {
@@ -63,7 +68,11 @@ export class GroupsOnDisk {
 
   async #hasGroup (namespace: string): Promise<boolean> {
     const isValid = namespace.startsWith('/') && namespace.length <= 255 && !namespace.includes('\0')
-    return isValid && await this.store?.get(new KeyLayout(namespace).identity) !== undefined
+    if (!isValid || this.store === undefined) return false
+    if (await this.store.get(new KeyLayout(namespace).identity) !== undefined) return true
+    // A node that has come back as a new member keeps its group in a later slot. A record that cannot be read may name one.
+    const current = await new Slots(this.store, namespace).current().catch(() => undefined)
+    return current === undefined || await this.store.get(new KeyLayout(namespace, current.slot).identity) !== undefined
   }
 
   #set (namespace: string, text: string | undefined): void {

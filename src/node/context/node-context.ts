@@ -1,4 +1,6 @@
 import type { NodePools } from './node-pools.js'
+import type { ActiveNamespaces } from './active-namespaces.js'
+import type { Openings } from './openings.js'
 import type { AddressBook } from '../../net/peers/address-book.js'
 import type { AddressKeeper } from '../../net/peers/address-keeper.js'
 import type { ClientOptions } from '../../api/api.js'
@@ -110,8 +112,8 @@ export interface NodeContext {
   /** Limits the memory of the key-value machines of all namespaces together. */
   readonly kvBudgets: KvBudgets
   readonly writeMemory: WriteMemory
-  /** Lets this node load a few namespaces at a time. The first ones then work while the others are still loading. */
-  readonly openings: TaskLimit
+  readonly active: ActiveNamespaces
+  readonly openings: Openings
   /** Lets the namespaces of this node form a few at a time. */
   readonly forming: FormingSlots
   /** Limits how many groups without a leader ask at the same time whether this node was removed. */

@@ -10,7 +10,7 @@ import { nodeRequest, requireField } from '../../protocol/requests.js'
 import { acceptedMoves, isUneven, planMoves } from './spread-plan.js'
 import type { Move } from './spread-plan.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { TaskLimit } from '../../base/async/task-limit.js'
+import type { Openings } from '../context/openings.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { LeaderBalancing } from '../context/node-context.js'
 import type { CommandPort } from '../../protocol/requests.js'
@@ -42,7 +42,7 @@ export interface LeaderBalancerInit {
   readonly engine: Pick<Engine, 'facts' | 'groupOf' | 'ledGroups' | 'neighbours'>
   readonly port: CommandPort
   /** Loads the namespaces of this node. */
-  readonly openings: Pick<TaskLimit, 'hasBacklog'>
+  readonly openings: Pick<Openings, 'hasBacklog'>
   /** A node that is short of disk space takes no leadership, because it would hand that over again. */
   readonly isShortOfSpace?: () => boolean
   /** A node with a stalled disk cannot store its vote, so a hand-over to it only holds up the writes. */

@@ -41,6 +41,8 @@ export interface MemberStateInit {
   readonly keyTrouble: () => string | undefined
   /** See `Membership.joinRefusal`. */
   readonly joinRefusal: () => string | undefined
+  /** Called when a call begins to wait while this node has no group open. */
+  readonly onWait?: () => void
   /** Called when this node's group has another cluster id. */
   readonly onGroupId: () => void
   readonly onState: (change: { readonly state: ClusterState, readonly previous: ClusterState }) => void
@@ -271,6 +273,7 @@ export class MemberState {
       if (found !== undefined) return found
       const left = endsAt - clock.now()
       if (left <= 0) throw late()
+      if (this.group === undefined) this.init.onWait?.()
       let wake = (): void => {}
       const changed = new Promise<void>(resolve => { wake = resolve })
       this.#waiting.add(wake)

@@ -19,7 +19,7 @@ import { checkOwnState, ForeignStateError } from './own-state.js'
 import { foundersWarning } from './membership/founders-warning.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
-import { announceStop } from './requests/stopping.js'
+import { announceStop, mayMoveVote } from './requests/stopping.js'
 import { MemberOperations } from './requests/member-operations.js'
 import { whyUnserved } from './requests/missing-voters.js'
 import { MemberState } from './member-state.js'
@@ -40,6 +40,7 @@ import { deletedError, untilDeleted } from '../../protocol/deletion.js'
 import { requireField } from '../../protocol/requests.js'
 import { checkNoPoolNames } from '../../pool/destruction.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
 import type { ChosenGroupPorts } from './membership/chosen-group.js'
@@ -131,6 +132,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       keyTrouble: () => this.peers.keyTrouble,
       joinRefusal: () => this.membership?.joinRefusal,
       whyUnserved: origin => whyUnserved(this, origin),
+      onWait: () => { node.openings.hurry(namespace, 'caller') },
       onGroupId: () => { this.peers.groupChanged() },
       onState: change => { this.emit('state', change) }
     })
@@ -167,6 +169,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.machineQueries = options.query && new MachineQueries({ member, clock, options, readIndex, share, deadlines: node.deadlines })
     this.kv = new LocalKv({
       member, clock, options, log, readIndex, share,
+      onRead: () => { this.noteUse() },
       makeScheduler: () => this.cluster.makeScheduler(this.workers),
       exchangeClocks: async (peer, memberClocks) => {
         const response = await peers.request(peer, { memberClocks }, undefined, CLOCKS_MS)
@@ -208,6 +211,18 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   get membership (): Membership | undefined { return this.openGroup?.membership }
   get whyBehind (): string | undefined { return this.openGroup?.whyBehind }
   get catchUp (): CatchUpProgress | undefined { return this.openGroup?.catchUp }
+
+  get rank (): number { return this.node.active.rankOf(this.namespace) }
+  get movesVote (): boolean { return this.group !== undefined && mayMoveVote(this, this.group) }
+  get #upkeep (): Share { return this.node.scheduler.upkeep(this.namespace) }
+
+  noteUse (): void { this.node.active.noteUse(this.namespace, this.kv) }
+
+  /** Resolves when the next step of opening or closing may run. */
+  #nextStep (): Promise<void> | undefined {
+    const share = this.#upkeep
+    return share.isOver ? share.turn() : undefined
+  }
 
   get #anyStorage (): GroupStorage | DamagedStorage | undefined {
     return this.#phase.name === 'repairing' ? this.#phase.repair.storage : this.#storage
@@ -326,6 +341,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   async #load (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
     const { storage, recovery } = await this.#inTurn(store, options, async () => {
       const storage = await this.#loadStorage(store, options)
+      await this.#nextStep()
       if (this.machineCalls !== undefined) await checkOwnState(this.machineCalls.machine, storage, store)
       const recovery = await readRecoveryMark(storage)
       if (recovery === undefined) await this.#resume(store, storage)
@@ -341,11 +357,13 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** Runs `load` when it is this namespace's turn to read from the disk. */
   async #inTurn<T> (store: OrderedStore, { signal }: AbortOptions, load: () => Promise<T>): Promise<T> {
-    return await this.node.openings.run(async () => {
+    return await this.node.openings.run(this.namespace, async () => {
+      if (!this.member.isStopping) await this.#nextStep()
       // The node may have stopped while this namespace waited for its turn.
       this.member.checkOpen()
       const forget = await preloadGroup(store, this.namespace)
       try {
+        await this.#nextStep()
         return await load()
       } finally {
         forget()
@@ -407,7 +425,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // A member that has missed the deletion may still offer its group.
     if (await this.node.deletions?.has(outcome.clusterId) === true) throw deletedError(this.namespace)
     const { incarnation } = outcome
+    await this.node.forming.convoy.join()
     await storage.create({ clusterId: outcome.clusterId, incarnation }, outcome.kind === 'founded' ? outcome.genesis : undefined)
+    await this.#nextStep()
     // Everything else uses the array of the storage, too. Another copy would take 200 bytes.
     const { clusterId } = storage.identity ?? outcome
     member.groupId = clusterId
@@ -570,9 +590,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   get #storageOptions (): GroupStorageOptions {
     const { snapshots, keys, encryptAtRest } = this.options
-    const { newId: randomId, scheduler, reseals } = this.node
-    const share = scheduler.upkeep(this.namespace)
-    return { retain: snapshots.retain, randomId, log: this.log, share, reseals, ...(encryptAtRest ? { keys } : {}) }
+    const { newId: randomId, reseals } = this.node
+    return { retain: snapshots.retain, randomId, log: this.log, share: this.#upkeep, reseals, ...(encryptAtRest ? { keys } : {}) }
   }
 
   /** Leaves the marker of a deleted group among the backups. `retiredInto`: the group to which it has committed to give way. */
@@ -613,6 +632,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // First, because a node that has recorded the deletion never opens this group again.
     await this.#endBackupsOf(clusterId)
     await this.node.deletions?.record(this.namespace, clusterId)
+    this.node.active.forget(this.namespace)
     await this.machineCalls?.reset()
   }
 
@@ -651,6 +671,14 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
 
+  /** See `Closable.handOver`. */
+  async handOver (): Promise<void> {
+    const { group, member, node, options: { timings } } = this
+    if (group === undefined || !member.leads(group) || group.status().configuration.voters.length === 1) return
+    await group.transfer(undefined, { signal: timeLimit(node.clock, Math.min(CLOSE_TIMEOUT_MS, timings.electionMs)) })
+      .catch((error: unknown) => { this.log('the leadership stays here until the group closes: %e', error) })
+  }
+
   /**
    * Closes, because the node stops. Within the node's `stopWindow`, it waits for the leader to move this member's vote, and to answer the
    * writes that this member has forwarded. Their outcome would be unknown once the connections close.
@@ -658,7 +686,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   async stop (): Promise<void> {
     await announceStop(this)
     await this.close()
-    await this.route.whenWritesAnswered(Math.min(this.options.timings.electionMs, this.node.stopWindow.leftMs()))
+    const { electionMs, heartbeatMs } = this.options.timings
+    // The namespaces in use close last, when the window may be over.
+    await this.route.whenWritesAnswered(Math.max(heartbeatMs, Math.min(electionMs, this.node.stopWindow.leftMs())))
   }
 
   async close (options: AbortOptions = {}): Promise<void> {
@@ -671,6 +701,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // First, so that nothing new starts and all waits end.
     member.stop()
     this.machineCalls?.limitWaits()
+    this.node.openings.release(this.namespace)
     if (this.#phase.name === 'forming') this.#phase.abort.abort(new ClosedError(`${this.namespace} is closing`))
     this.route.stop()
     this.machineKind?.close()
@@ -679,6 +710,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.openGroup?.stopWork()
     await this.#running
     await storing
+    await this.#nextStep()
     // Made here if there is none yet, so that a group that comes into sight later finds a closed one.
     await this.merger.close()
     await this.formation.close()
@@ -689,6 +721,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       const handOver = !member.isDeleted
       await this.openGroup?.close({ handOver, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
     } finally {
+      await this.#nextStep()
       await this.#anyStorage?.close()
       await this.#releaseKey(isUncontacted)
       await this.#closeGuests()

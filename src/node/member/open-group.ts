@@ -62,6 +62,8 @@ export interface GroupHost extends MemberParts, MembershipHost {
   isMachineUsed: boolean
   /** Called when the group is open, and before its first event. */
   onOpened: (open: OpenGroup) => void
+  /** Called when the group has applied a command that was not in the log at its opening. */
+  noteUse: () => void
   onGroupFailure: (error: Error) => void
   emit: <T>(type: keyof ClusterEvents, detail: T) => void
 }
@@ -114,6 +116,8 @@ export class OpenGroup {
     const { keys, timings, snapshots, limits, leaseReads } = options
     let open: OpenGroup | undefined
     const notes = await readComparisonNotes(storage)
+    const share = node.scheduler.upkeep(namespace)
+    if (share.isOver) await share.turn()
     const isSuspect = scrubsAll || notes.contradicting.length > 0 || node.store?.isSuspect === true
     const machine = options.machine !== undefined
       ? new MachineAdapter(options.machine, {
@@ -271,7 +275,7 @@ export class OpenGroup {
    * again, more and more rarely, until there is a leader: the others may not have opened their groups yet.
    */
   hurryElection (first: MemberId): void {
-    const { group, host: { member, node: { clock }, options: { timings: { heartbeatMs, electionMs } } } } = this
+    const { group, host: { member, node: { clock, forming }, options: { timings: { heartbeatMs, electionMs } } } } = this
     if (group.self !== first) return
     const endsAt = clock.now() + HURRY_TIMEOUTS * electionMs
     let pause = heartbeatMs
@@ -283,7 +287,9 @@ export class OpenGroup {
       pause = Math.min(2 * pause, electionMs)
       timer = clock.setTimer(pause, stand)
     }
-    let timer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs, stand)
+    // Many new groups stand at the same moments, so that their votes and first entries share syncs and packets.
+    const untilBeat = forming.isBusy ? 2 * heartbeatMs - (clock.now() + heartbeatMs) % (2 * heartbeatMs) : 0
+    let timer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs + untilBeat, stand)
     const stop = (): void => { timer.cancel() }
     this.#stops.add(stop)
   }
@@ -292,6 +298,7 @@ export class OpenGroup {
     if (this.#stops.hasEnded) return
     this.scrubber.onApplied(entries)
     const write = entries.findLast(this.machine instanceof KvMachine ? isWriteToKv : isCommand)
+    if (entries.some(entry => entry.term === liveTerm && isCommand(entry))) this.host.noteUse()
     this.uptime.noteWork(write, write?.term === liveTerm, this.#storeUptime)
   }
 

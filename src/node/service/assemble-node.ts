@@ -13,6 +13,8 @@ import { LeaderBalancer } from '../leader/leader-balancer.js'
 import { AddressBook } from '../../net/peers/address-book.js'
 import { OutageNotice } from '../../base/outage-notice.js'
 import { FormingNotice } from '../../net/peers/forming-notice.js'
+import { ActiveNamespaces } from '../context/active-namespaces.js'
+import { Openings } from '../context/openings.js'
 import { JoinLimit } from '../context/join-limit.js'
 import { NodeNames } from '../../net/peers/node-names.js'
 import { PeerExchange } from '../../net/peers/peer-exchange.js'
@@ -42,6 +44,8 @@ import type { DataDisk } from '../space/node-space.js'
 
 /** Pages that are sealed again at a time: one is read while the other is written. */
 const RESEALS = 2
+/** Number of namespaces that are loaded at the same time, however long steps wait. */
+const LEAST_OPENINGS = 8
 /** Maximum number of groups that this node joins at the same time. */
 const JOININGS = 8
 /** Time after which a group that does not admit this node no longer holds up the next one, in ms. */
@@ -135,13 +139,14 @@ export class AssembledNode {
     const exchange = stops.of(new PeerExchange({ components, addresses, port, clock, store, log }))
     const silences = stops.of(new Silences({ components, entryPoints: init.entryPoints, dialer, port, clock, log }))
     const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, scheduler, deadlines, random, log }))
-    const openings = new TaskLimit(inner.openings)
+    const active = stops.of(new ActiveNamespaces({ store, clock, share: scheduler.upkeep('active'), log }))
+    const openings = new Openings({ least: Math.min(LEAST_OPENINGS, inner.openings), most: inner.openings }, scheduler, active)
     const outages = new OutageNotice(clock, message => { warn(message, 'outage') })
     this.#rendezvous = rendezvous
     this.#balancer = engine === undefined || !init.balanceLeaders ? undefined : this.#makeBalancer(engine, openings)
     this.context = {
       ...given, self, port, addresses, keyRings, dialer, introductions, lastDialFailure, routing,
-      scheduler, store, engine, deletions, backups, addressBook, names, health, exchange, silences, rendezvous, openings,
+      scheduler, store, engine, deletions, backups, addressBook, names, health, exchange, silences, rendezvous, active, openings,
       space: engine && storage && this.#makeSpace(engine, storage.disk, names),
       balancer: this.#balancer,
       outages,
@@ -171,12 +176,13 @@ export class AssembledNode {
 
   /** Loads what the node has stored about itself, and accepts peers. It opens no stream, because libp2p may still be starting. */
   async start (): Promise<void> {
-    const { engine, deletions, backups, exchange, addressBook, space } = this.context
+    const { engine, deletions, backups, exchange, addressBook, space, active } = this.context
     engine?.start()
     await deletions?.start()
     await backups?.start()
     await exchange.known.load()
     await exchange.onDisk.load()
+    await active.load()
     await this.init.network.listen()
     await addressBook?.start()
     // A node without namespaces only responds, so it need not follow its peers.
@@ -192,14 +198,16 @@ export class AssembledNode {
 
   /** Closes clients and namespaces. Call it while there are still connections, so that the namespaces can hand over their leadership. */
   async beforeStop (clients: ReadonlyArray<{ close: () => Promise<void> }>, hosts: ReadonlyMap<string, Closable>): Promise<void> {
-    const { space, deadlines, dialer, logger } = this.context
+    const { space, deadlines, dialer, logger, scheduler } = this.context
     // First, or other nodes would hand leadership over to this one while it stops.
     this.#balancer?.stop()
     await Promise.all(clients.map(async client => { await client.close() }))
     // The hand-over of leadership does not wait for a compaction.
     const spaceStopped = space?.stop()
-    await closeNamespaces([...hosts.values()], deadlines, error => {
-      logger.forComponent('raft').error('a namespace did not close cleanly: %e', error)
+    await closeNamespaces([...hosts.values()], {
+      deadlines,
+      share: scheduler.upkeep('stop'),
+      onError: error => { logger.forComponent('raft').error('a namespace did not close cleanly: %e', error) }
     })
     await spaceStopped
     dialer?.stop()
@@ -259,7 +267,7 @@ export class AssembledNode {
     })
   }
 
-  #makeBalancer (engine: Engine, openings: TaskLimit): LeaderBalancer {
+  #makeBalancer (engine: Engine, openings: Openings): LeaderBalancer {
     const { network: { port }, clock, random, logger } = this.init
     return new LeaderBalancer({
       clock, random, engine, port, openings, log: logger.forComponent('raft:leaders'),

@@ -76,6 +76,7 @@ import type { Libp2pNetworkInit } from './libp2p-network.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Deletions, NodeStore } from '../../storage/index.js'
 import type { NamespaceKeys } from '../../wire/index.js'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Logger, PeerId, Startable } from '@libp2p/interface'
 
 /** Time for which the next owner of the data directory waits for the stop of this node, after its grace time, in ms. */
@@ -126,6 +127,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   #rescue: Promise<RescueSocket | undefined> | undefined
   #work = new RunningWork()
   #drained: Promise<Drained> | undefined
+  /** The addresses in the node's options. Parsing them for each of a thousand joins would block the event loop for longer. */
+  #listening: readonly Multiaddr[] | undefined
   readonly #openWarning = new OpenWarning()
   /** False for a node without a data directory, and for a relay whose directory had no group at its start. */
   opensGroups = false
@@ -390,7 +393,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     this.#refused.forget(namespace)
     this.relays?.onKeys()
     this.#deleted.delete(namespace)
-    this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
+    this.#openWarning.check(namespace, resolved, this.#listening ??= this.components.addressManager.getListenAddrs())
+    node.engine?.noteCall()
     try {
       await host.open({ signal: options?.signal })
       if (resolved.advertise) await advertised.add(namespace)
@@ -454,7 +458,9 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     for (let host = this.#hosts.get(namespace); host !== undefined; host = this.#hosts.get(namespace)) await host.close()
     this.#deleted.delete(namespace)
     this.#failedJoins.delete(namespace)
-    return this.#open().node.deletions
+    const { active, deletions } = this.#open().node
+    active.forget(namespace)
+    return deletions
   }
 
   isDeleted (namespace: string): boolean { return this.#deleted.has(namespace) }

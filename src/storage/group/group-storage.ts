@@ -21,6 +21,7 @@ import type {
 } from '../types.js'
 import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../../raft/types.js'
 import type { ResealPace } from '../at-rest/reseal.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { Log } from '../../base/log.js'
 
 export interface GroupStorageOptions extends ResealPace {
@@ -90,6 +91,8 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
   #readableConfiguration: Configuration | undefined
   readonly #store: OrderedStore
   readonly #keys: KeyLayout
+  /** Dropped once the group is open, because a node may have thousands. */
+  #share: Share | undefined
   readonly #snapshotOptions: { retain: number, randomId: () => string }
   /** Undefined without encryption. */
   #sealed: SealedVault | undefined
@@ -104,6 +107,7 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
   private constructor (store: OrderedStore, readonly namespace: string, readonly slot: number, options: GroupStorageOptions) {
     this.#store = store
     this.#keys = new KeyLayout(namespace, slot)
+    this.#share = options.share
     this.#snapshotOptions = { retain: options.retain ?? 3, randomId: options.randomId ?? (() => randomBytes(8).toString('hex')) }
   }
 
@@ -136,7 +140,7 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     await storage.#openVault(options)
     await storage.#loadIdentity()
     const parts = [store, storage.#keys, namespace, storage.vault] as const
-    const inLog = (await unlessDamaged(RecordLog.load(...parts)))?.contents.configurations.at(-1)
+    const inLog = (await unlessDamaged(RecordLog.load(...parts, options.share)))?.contents.configurations.at(-1)
     const inSnapshot = (await unlessDamaged(Snapshots.load(...parts, storage.#snapshotOptions)))?.base
     storage.#readableConfiguration = (inLog ?? inSnapshot)?.configuration
     await storage.#openSetAside(slots, options)
@@ -170,7 +174,8 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
       throw this.#corrupt(
         `its state machine has applied index ${applied}, but its log begins after ${start.index}: entries between them are missing`)
     }
-    const entries = await this.#log.read(this.#log.tailStart(applied, 0), Number.MAX_SAFE_INTEGER)
+    const entries = await this.#log.read(this.#log.tailStart(applied, 0), Number.MAX_SAFE_INTEGER, this.#share)
+    this.#share = undefined
     const known = snapshot !== undefined ? [{ index: snapshot.configurationIndex, configuration: snapshot.configuration }] : []
     return {
       // The commit index on disk may be old. Entries that are applied, or in a snapshot, were committed.
@@ -343,7 +348,7 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
   }
 
   async #load (): Promise<void> {
-    const { log, contents } = await RecordLog.load(this.#store, this.#keys, this.namespace, this.vault)
+    const { log, contents } = await RecordLog.load(this.#store, this.#keys, this.namespace, this.vault, this.#share)
     const [hard] = await Promise.all([this.#store.get(this.#keys.hardState), this.#loadIdentity()])
     this.#log = log
     this.#contents = contents

@@ -1,3 +1,4 @@
+import { UNLIMITED_SHARE } from '../../base/async/scheduler.js'
 import { blockHeader, decodeBlock, encodeBlock } from '../../raft/block.js'
 import { markFreeable } from '../../base/memory/free.js'
 import { decodeConfiguration } from '../../raft/configuration.js'
@@ -7,6 +8,7 @@ import { corruptError, decodeStored } from '../damage.js'
 import { deleteRange } from '../delete-range.js'
 import { LogRecordIndex } from './log-record-index.js'
 import { decodeLogStart, encodeLogStart } from './records.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { LogRecord } from './log-record-index.js'
 import type { KeyLayout } from '../keys.js'
 import type { LogStart } from './records.js'
@@ -71,12 +73,12 @@ export class RecordLog {
   }
 
   /**
-   * Reads the whole log once.
+   * Reads the whole log once, in turns of `share`.
    *
    * @throws StoreCorruptError unless every record is intact and continues the previous one
    */
   static async load (
-    store: OrderedStore, keys: KeyLayout, namespace: string, vault: Vault
+    store: OrderedStore, keys: KeyLayout, namespace: string, vault: Vault, share: Share = UNLIMITED_SHARE
   ): Promise<{ log: RecordLog, contents: LogContents }> {
     const log = new RecordLog(store, keys, namespace, vault)
     const contents: LogContents = { terms: [], configurations: [] }
@@ -90,6 +92,7 @@ export class RecordLog {
     let hasOlder = false
     for await (const page of store.range(prefixRange(keys.log))) {
       for (const [key, stored] of page) {
+        if (share.isOver) await share.turn()
         if (Buffer.compare(key, first) < 0) hasOlder = true
         else log.#addStoredRecord(key, stored, contents)
       }
@@ -164,7 +167,7 @@ export class RecordLog {
    * Returns entries from `from` on: up to `maxBytes` of data, and at least one. Returns none if `from` is compacted or after the end. Read
    * only from an index that is durable: a record that is still on its way to the store ends the result early.
    */
-  async read (from: number, maxBytes: number): Promise<Entry[]> {
+  async read (from: number, maxBytes: number, share: Share = UNLIMITED_SHARE): Promise<Entry[]> {
     const entries: Entry[] = []
     let bytes = 0
     const epoch = this.#epoch
@@ -172,8 +175,9 @@ export class RecordLog {
     for (let ordinal = this.#records.ordinalOf(from); ordinal < this.#records.length; ordinal++) {
       const record = this.#records.at(ordinal) as LogRecord
       const block = await this.#load(record, this.#checksumBefore(ordinal))
+      if (share.isOver) await share.turn()
       // Some of the entries may just have been replaced by another leader's. The mixture would be a log that no member has.
-      if (epoch !== this.#epoch) return await this.read(from, maxBytes)
+      if (epoch !== this.#epoch) return await this.read(from, maxBytes, share)
       if (block === undefined) break
       for (const entry of block.slice(Math.max(from - record.first, 0), record.count)) {
         bytes += entry.data.length + (entry.note?.length ?? 0)

@@ -6,6 +6,7 @@ import {
 import { encodeSnapshotFacts } from '../../../backup/backup.js'
 import { equalBytes } from '../../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
+import { rendezvousDigests } from '../../../formation/index.js'
 import { checkIncarnation, decodeChanges } from '../../../protocol/member-changes.js'
 import { raiseMachineVersion } from './machine-version.js'
 import { guestError } from '../member-state.js'
@@ -314,8 +315,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
   if (host === undefined) throw new UnknownNamespaceError(`This node does not host ${request.namespace.slice(0, 255)}: ask another`)
   const { member, formation: { isStarted } } = host
   if (!isStarted && member.damage !== undefined) throw new UnavailableError(member.damage)
-  // Requests can arrive while `join` still loads the namespace.
-  if (!isStarted) throw new UnavailableError(`${member.namespace} is being loaded on this node: ask another, or again in a moment`)
+  if (!isStarted) return await refuseWhileLoading(host, request)
   const { peer } = sender
   const by = resolveCaller(host, request, peer)
   const options: RequestOptions = {
@@ -338,6 +338,24 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
   checkState(host, request, typeof route.state === 'string' ? route.state : route.state(host, body))
   route.right(call, body)
   return await route.serve(call, body)
+}
+
+/** The requests that a call of a program waits for, apart from queries. */
+const CALLER_FIELDS = ['exchangePeers', 'propose', 'barrier'] as const
+
+/** Refuses a request that arrives while `join` still loads the namespace, and moves the namespace forward if somebody waits for it. */
+async function refuseWhileLoading ({ member: { namespace }, node, options: { keys } }: RequestHost, request: Incoming): Promise<never> {
+  const message = `${namespace} is being loaded on this node: ask another, or again in a moment`
+  if (request.formation !== undefined) {
+    node.openings.hurry(namespace, 'founder')
+    // A founder takes any other error for silence. After this one, it asks whether the disk has a group. With a key, it asks by digests.
+    if (keys !== undefined) await node.exchange.onDisk.recordIfStored(namespace, rendezvousDigests(namespace, keys))
+    throw new UnknownNamespaceError(message)
+  }
+  const isCall = CALLER_FIELDS.some(name => request[name] !== undefined) ||
+    NAMESPACE_FIELDS.some(name => request[name] !== undefined && NAMESPACE_ROUTES[name] === QUERY)
+  if (isCall) node.openings.hurry(namespace, 'caller')
+  throw new UnavailableError(message)
 }
 
 function checkState ({ member }: RequestHost, { clusterId }: Incoming, state: State): void {

@@ -22,7 +22,7 @@ export async function announceStop (parts: Parts): Promise<void> {
   const { member, log, node: { clock, stopWindow, health, self } } = parts
   const { group } = member
   if ([...health?.facts.draining ?? []].some(peer => peer !== self.toString())) stopWindow.otherStops()
-  while (group !== undefined && stopWindow.leftMs() > 0 && mayHelp(parts, group)) {
+  while (group !== undefined && stopWindow.leftMs() > 0 && mayMoveVote(parts, group)) {
     try {
       if (member.leader !== undefined && await tellLeader(parts, group, stopWindow.leftMs())) return
     } catch (error) {
@@ -35,7 +35,7 @@ export async function announceStop (parts: Parts): Promise<void> {
 }
 
 /** Returns whether a leader could move a vote now or soon. */
-function mayHelp ({ member, node, options }: Parts, group: GroupHandle): boolean {
+export function mayMoveVote ({ member, node, options }: Parts, group: GroupHandle): boolean {
   if (options.keepsVotes === true) return false
   if (member.group !== group || member.isStopping || group.failure !== undefined || group.closed) return false
   const { configuration } = group.status()

@@ -97,9 +97,20 @@ const openGroupOf = ({ member: { group } }: RequestHost): object => ({
 const request = (action: Partial<RequestBody>, more: Partial<RequestBody> = {}): RequestBody => ({ namespace: '/raft/t', forwarded: false, timeoutMs: 100, ...more, ...action })
 
 describe('handleRequest', () => {
-  it('refuses requests for namespaces that are unknown or still loading', async () => {
+  it.each<[Partial<RequestBody>, typeof UnavailableError | typeof UnknownNamespaceError, string[]]>([
+    [{ barrier: {} }, UnavailableError, ['caller']],
+    [{ get: {} as never }, UnavailableError, ['caller']],
+    [{ members: {} }, UnavailableError, []],
+    [{ formation: { message: new Uint8Array(0) } }, UnknownNamespaceError, ['founder']]
+  ])('refuses %o for a namespace that waits to open, and moves it forward if somebody waits for it', async (action, error, reasons) => {
+    const hurry = vi.fn()
+    const { host } = fake({ formation: { isStarted: false }, node: { openings: { hurry } } })
+    await expect(handleRequest(host, request(action), asker)).rejects.toThrow(error)
+    expect(hurry.mock.calls).toEqual(reasons.map(reason => ['/raft/t', reason]))
+  })
+
+  it('refuses requests for namespaces that are unknown', async () => {
     await expect(handleRequest(undefined, request({ barrier: {} }), asker)).rejects.toThrow(UnknownNamespaceError)
-    await expect(handleRequest(fake({ formation: { isStarted: false } }).host, request({ barrier: {} }), asker)).rejects.toThrow(UnavailableError)
     await expect(handleRequest(fake().host, request({}), asker)).rejects.toThrow(InvalidArgumentError)
   })
 

@@ -1,0 +1,81 @@
+import { beforeEach, expect, it } from 'vitest'
+import { defer } from '../../../src/base/async/deferred.js'
+import { Openings } from '../../../src/node/context/openings.js'
+import { quiet } from '../../formation/clock.js'
+
+const RANKS: Record<string, number> = { '/locks': 9, '/calls': 2 }
+let scheduler: { upkeepDelayMs: number }
+let openings: Openings
+/** The namespaces that have begun to open, in order, each with the function that ends that. */
+let begun: Map<string, () => void>
+
+beforeEach(() => {
+  scheduler = { upkeepDelayMs: 0 }
+  openings = new Openings({ least: 1, most: 3 }, scheduler, { rankOf: namespace => RANKS[namespace] ?? 0 })
+  begun = new Map()
+})
+
+async function open (namespace: string, signal?: AbortSignal): Promise<void> {
+  await openings.run(namespace, async () => {
+    const { promise, resolve } = defer()
+    begun.set(namespace, resolve)
+    await promise
+  }, signal)
+}
+
+async function endAll (): Promise<void> {
+  await quiet()
+  for (const end of begun.values()) {
+    end()
+    await quiet()
+  }
+}
+
+it('opens first what callers wait for, then what was in use, then what founders ask for', async () => {
+  for (const namespace of ['/a', '/b', '/c', '/busy', '/d', '/e', '/f', '/calls', '/locks']) {
+    void open(namespace)
+    // It takes the place that is kept for namespaces in use.
+    if (namespace === '/busy') openings.hurry(namespace, 'caller')
+  }
+  openings.hurry('/e', 'founder')
+  openings.hurry('/f', 'caller')
+  openings.hurry('/f', 'founder')
+  openings.hurry('/elsewhere', 'caller')
+  await endAll()
+  expect([...begun.keys()]).toEqual(['/a', '/b', '/c', '/busy', '/f', '/locks', '/calls', '/e', '/d'])
+  expect(openings.hasBacklog).toBe(false)
+})
+
+it('opens a namespace in use although the others never end', async () => {
+  for (const namespace of ['/a', '/b', '/c', '/d', '/locks']) void open(namespace)
+  await quiet()
+  expect([...begun.keys()]).toEqual(['/a', '/b', '/c', '/locks'])
+})
+
+it('opens only the minimum while steps wait long', async () => {
+  scheduler.upkeepDelayMs = 500
+  for (let i = 0; i < 10; i++) void open(`/${i}`)
+  await quiet()
+  begun.get('/0')?.()
+  await quiet()
+  expect(begun.size).toBe(2)
+  scheduler.upkeepDelayMs = 0
+  begun.get('/1')?.()
+  await quiet()
+  expect(begun.size).toBe(5)
+})
+
+it('ends a wait at an abort or a close, and loses no place by that', async () => {
+  const abort = new AbortController()
+  for (const namespace of ['/a', '/b', '/c', '/closed']) void open(namespace)
+  const aborted = open('/aborted', abort.signal)
+  abort.abort(new Error('given up'))
+  await expect(aborted).rejects.toThrow('given up')
+  openings.release('/closed')
+  await quiet()
+  expect([...begun.keys()]).toEqual(['/a', '/b', '/c', '/closed'])
+  await endAll()
+  for (let i = 0; i < 10; i++) void open(`/${i}`)
+  await quiet()
+  expect(begun.size).toBe(4 + 3)
+})
