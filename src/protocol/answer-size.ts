@@ -8,9 +8,10 @@ const LARGE_BYTES = 32 * 1024
 const ROW_OVERHEAD = 256
 
 const rowBytes = (row: KvRow | undefined): number => row === undefined ? 0 : ROW_OVERHEAD + row.key.length + row.value.length
-const rowsBytes = ({ rows }: Pick<Answer<'rowsOf'>, 'rows'>): number => rows.reduce((sum, row) => sum + rowBytes(row), 0)
+const rowsBytes = ({ rows }: Pick<Answer<'rowsOf'>, 'rows'>): number =>
+  rows.slice(0, LARGE_BYTES / ROW_OVERHEAD).reduce((sum, row) => sum + rowBytes(row), 0)
 
-/** The other answers are small, or encoded already. */
+/** A size may stop counting at {@link LARGE_BYTES}. The other answers are small, or encoded already. */
 const SIZES: { readonly [K in QueryType]?: (answer: Answer<K>) => number } = {
   row: ({ row }) => rowBytes(row),
   rowsOf: rowsBytes,

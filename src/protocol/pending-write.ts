@@ -20,7 +20,7 @@ export class PendingCommand {
 }
 
 const NONE: readonly RefusedItem[] = []
-/** Such a bundle is checked at once, so that a quiet caller does not wait for the checks of a flood. */
+/** Such a write is checked at once, so that a quiet caller does not wait for the checks of a flood. */
 const SMALL_BUNDLE = { commands: 16, bytes: 4_096 }
 
 /**
@@ -83,9 +83,10 @@ export class PendingWrite {
     return this
   }
 
-  /** Like {@link check}, but lets other work run during a large bundle. Returns a promise only if it had to wait. */
+  /** Like {@link check}, but a large write takes turns with other work. Returns a promise only if it had to wait. */
   checkInTurns (check: Check<PendingCommand>, share: Share): PendingWrite | Promise<PendingWrite> {
-    if (!this.isBundle || this.#isSmall) return this.check(check)
+    if (this.#isSmall) return this.check(check)
+    if (!this.isBundle) return share.isOver ? share.turn().then(() => this.check(check)) : this.check(check)
     const checked = partitionInTurns(this.commands, check, share)
     return isPromise(checked) ? checked.then(rest => this.#with(rest)) : this.#with(checked)
   }

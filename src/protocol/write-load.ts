@@ -1,5 +1,5 @@
 import { ONE_ITEM } from '../machine/kv/definitions/definition.js'
-import { decodeKvCommand, isPlainWrite, KvCommandError, loadOfDecoded } from '../machine/kv/definitions/kv-command.js'
+import { innerOf, isPlainWrite, KvCommandError, loadOfDecoded } from '../machine/kv/definitions/kv-command.js'
 import { isPush } from '../machine/kv/definitions/queue-commands.js'
 import type { KvCommand } from '../machine/kv/commands/kv-types.js'
 import type { Load, Priority } from '../machine/kv/definitions/definition.js'
@@ -44,6 +44,6 @@ export function totalLoad<T> (items: readonly T[], loadOf: (item: T) => Load): L
 
 /** Returns whether a command deletes a range. Such a command takes long to apply, and its caller needs no time to make the next one. */
 export function deletesRange (command: KvCommand): boolean {
-  if (command.type === 'session') return deletesRange(decodeKvCommand(command.command))
+  if (command.type === 'session') return deletesRange(innerOf(command))
   return command.type === 'txn' && [...command.then, ...command.else].some(({ type }) => type === 'delete-range')
 }

@@ -296,6 +296,15 @@ describe('the apply queue', () => {
     expect(queue.idle).toBe(true)
   })
 
+  it('gives a machine no more entries at a time than it asks for', () => {
+    const pages: number[] = []
+    const apply = (entries: Entry[]): Uint8Array[] => { pages.push(entries.length); return entries.map(({ data }) => data) }
+    const queue = new ApplyQueue({ pageEntries: 8, apply } as unknown as HostedMachine, 0, { applied: () => {}, failed: () => {}, more: () => {} })
+    queue.push(range(1, 20))
+    queue.run({ isOver: false })
+    expect(pages).toEqual([8, 8, 4])
+  })
+
   it('does not join the large entries of several commits', () => {
     const { queue, pages } = made()
     for (const one of range(1, 2)) queue.push([{ ...one, data: new Uint8Array(64 * 1024) }])

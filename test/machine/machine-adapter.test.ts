@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { withMachineVersion } from '../../src/access/policy.js'
+import { systemClock } from '../../src/base/async/clock.js'
 import { MachineAdapter } from '../../src/machine/machine-adapter.js'
 import { configurationEntry } from '../../src/node/restore/restored-group.js'
 import { bytes, collect, configuration, stream } from '../storage/support.js'
@@ -39,6 +40,18 @@ const named = (index: number, name: string): Entry => entry(index, bytes(name))
 const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => Buffer.concat(await collect(source)).toString()
 
 describe('MachineAdapter', () => {
+  it.each([
+    ['a fast machine', 1 / 1_024, {}, 1_024],
+    ['a slow machine', 1 / 16, {}, 16],
+    ['a very slow machine', 10, {}, 8],
+    ['a machine with durable state', 10, { appliedIndex: async () => 0 }, Infinity]
+  ])('asks for pages that last one step: %s', async (_, msEach, more, entries) => {
+    const names = Object.assign(new Names(), more)
+    const machine = new MachineAdapter(names, { clock: { ...systemClock, now: () => names.seen.length * msEach } })
+    await machine.apply(Array.from({ length: 32 }, (_, i) => named(i + 1, 'a')))
+    expect(machine.pageEntries).toBe(entries)
+  })
+
   it('passes only commands to the machine, and returns a result for each entry', async () => {
     const names = new Names()
     const machine = new MachineAdapter(names)

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { UNLIMITED_SHARE } from '../../src/base/async/scheduler.js'
 import { UnavailableError } from '../../src/errors.js'
@@ -129,5 +130,54 @@ describe('a membership that ends', () => {
     } as unknown as MemberQueriesInit)
     const query = { type: 'changes', span: { from: key }, position: { revision: 1, skip: 0 }, waitMs: 0, maxBytes: 0 } as const
     await expect(queries.ask(query, LIMITS)).rejects.toThrow(UnavailableError)
+  })
+})
+
+describe('a member whose namespace has used its time', () => {
+  function busy (rows = async (): Promise<unknown> => ({ rows: [] })): { queries: MemberQueries, steps: Array<() => void>, member: { group?: object } } {
+    const steps: Array<() => void> = []
+    const member = { namespace: '/raft/t', group: {} }
+    const state = { revision: 1, absorbedRevision: 0, rowNow: () => undefined, leaseOwner: () => undefined, rows }
+    const queries = new MemberQueries({
+      member,
+      share: { isOver: true, run: (step: () => void) => steps.push(step), turn: () => new Promise<void>(resolve => steps.push(resolve)) },
+      node: { clock: new ManualClock() },
+      kv: { state, readable: async () => ({ kv: state, age: () => 0 }), atLeader: { leases: { keepAlive: async () => [{ ttl: 500 }] } } },
+      access: { holdsAll: () => true, isReserved: () => false },
+      workers: { serves: () => {}, kept: () => {} },
+      callLeader: async ({ here }: LeaderCall<unknown>) => await here(member.group as GroupHandle, 1_000)
+    } as unknown as MemberQueriesInit)
+    return { queries, steps, member }
+  }
+  const fresh = { consistency: 'stale', maxAge: 0 } as const
+
+  it('renews leases without a turn, while reads wait for theirs', async () => {
+    const { queries, steps } = busy()
+    const reading = queries.ask({ type: 'row', key, ...fresh }, LIMITS)
+    expect(await queries.ask({ type: 'keepAlive', leases: [7] }, LIMITS, { by: 'peer', check: () => {} })).toEqual([{ id: 7, ttl: 500 }])
+    expect(steps).toHaveLength(1)
+    steps[0]()
+    expect(await reading).toMatchObject({ revision: 1 })
+  })
+
+  it('refuses a read if the group has closed during its wait', async () => {
+    const { queries, steps, member } = busy()
+    const reading = queries.ask({ type: 'row', key, ...fresh }, LIMITS)
+    await setImmediate()
+    member.group = undefined
+    steps[0]()
+    await expect(reading).rejects.toThrow(UnavailableError)
+  })
+
+  it('reads only a few long pages at a time, and short ones beside them', async () => {
+    const rows = vi.fn(() => new Promise(() => {}))
+    const { queries, steps } = busy(rows)
+    for (const limit of [...new Array<number>(16).fill(10_000), 10]) {
+      void queries.ask({ type: 'rows', span: { from: key }, limit, keysOnly: false, reverse: false, ...fresh }, LIMITS)
+    }
+    await setImmediate()
+    for (const step of steps) step()
+    await setImmediate()
+    expect(rows).toHaveBeenCalledTimes(5)
   })
 })

@@ -2,6 +2,7 @@ import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from
 import { checkInteger } from '../../base/arguments.js'
 import { bounded } from '../../base/async/signals.js'
 import { mayPauseAt } from '../../base/async/steps.js'
+import { TaskLimit } from '../../base/async/task-limit.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { MAX_PAGE, PAGE } from '../../handle/kv-operations.js'
 import { LeaseRights } from '../../access/lease-rights.js'
@@ -69,6 +70,12 @@ type Serve<K extends QueryType> = (query: Query<K>, options: RequestOptions, sen
 const PAGE_BYTES = 1 << 20
 const MAX_LEASES_PAGE = 10_000
 const MAX_KEYS = 10_000
+/**
+ * Pages with a higher limit are read only a few at a time. The store hands over rows outside of any turn, so many reads would make a round
+ * long. They would also fill the thread pool, which all namespaces share.
+ */
+const SHORT_PAGE = 128
+const LONG_PAGES_AT_ONCE = 4
 /** Longest wait of a query that another member answers, in ms. */
 const MAX_WAIT_ELSEWHERE_MS = 10_000
 /** Part of the caller's timeout that a query may wait for. The rest is for the way back. */
@@ -108,8 +115,9 @@ export class MemberQueries {
       const { group } = this.init.member
       const { span, keysOnly, reverse } = query
       const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
-      return await this.#scanned(sender, async () => {
+      const read = async (): Promise<Answer<'rows'>> => {
         if (this.init.share.isOver) await this.#turn()
+        this.#checkStillOpen(group)
         // Read before the page, in the same turn: the page then includes everything up to this index.
         const { appliedIndex: index } = kv
         const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES })
@@ -118,7 +126,8 @@ export class MemberQueries {
         const rows = await this.#withTtls(page, readable)
         this.#checkStillOpen(group)
         return { ...page, rows, ttls: true, index, age: age() }
-      })
+      }
+      return await this.#scanned(sender, limit <= SHORT_PAGE ? read : async () => await this.#longPages.run(read))
     },
     changes: async (query, options, sender) => await this.#polled(query, sender, async () => await this.#changes(query, options, sender)),
     keepAlive: async (query, options, sender) => {
@@ -217,6 +226,7 @@ export class MemberQueries {
   }
 
   #madeSets: WaitSets | undefined
+  #madeLongPages: TaskLimit | undefined
 
   constructor (private readonly init: MemberQueriesInit) {}
 
@@ -265,11 +275,19 @@ export class MemberQueries {
     }, options)
   }
 
-  /** Waits for a turn during a read. A renewal must not call this, because it would wait behind a flood of its namespace. */
-  async #turn (): Promise<void> {
+  /**
+   * Waits for a turn during a read. A renewal must not call this, because it would wait behind a flood of its namespace.
+   *
+   * Not an async function: its caller would go on some reactions later, when the scheduler has begun further steps.
+   */
+  #turn (): Promise<void> {
     const { group } = this.init.member
-    await this.init.share.turn()
-    this.#checkStillOpen(group)
+    return new Promise((resolve, reject) => {
+      this.init.share.run(() => {
+        if (this.#isOpen(group)) resolve()
+        else reject(this.#closedError())
+      })
+    })
   }
 
   /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
@@ -393,6 +411,8 @@ export class MemberQueries {
     throw new UnavailableError(`${namespace} is being taken over by another group of its name: try again in a moment`)
   }
 
+  get #longPages (): TaskLimit { return this.#madeLongPages ??= new TaskLimit(LONG_PAGES_AT_ONCE) }
+
   get #sets (): WaitSets { return this.#madeSets ??= new WaitSets(this.init.node, this.init.member.namespace) }
 
   #callerOf (sender: QuerySender | undefined): WaitCaller {
@@ -476,10 +496,12 @@ export class MemberQueries {
 
   /** Refuses the result of a read during which the group was closed. Its data is being set aside, so rows may have been missing. */
   #checkStillOpen (group: ReadingMember['group']): void {
-    const { member } = this.init
-    if (group !== undefined && member.group === group) return
-    throw new UnavailableError(`${member.namespace} was closed on this node during a read: try again`)
+    if (!this.#isOpen(group)) throw this.#closedError()
   }
+
+  #isOpen (group: ReadingMember['group']): boolean { return group !== undefined && this.init.member.group === group }
+
+  #closedError (): Error { return new UnavailableError(`${this.init.member.namespace} was closed on this node during a read: try again`) }
 
   /** Refuses an empty page on a member without a leader: it may never see a change, while other members do. */
   #waited (page: Answer<'changes'>, { position }: Query<'changes'>): Answer<'changes'> {

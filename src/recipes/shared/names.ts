@@ -16,22 +16,24 @@ export const semaphorePrefix = (name: string): Uint8Array => ownPrefix('sem', na
 
 /** Checks a name: a non-empty string of at most 255 bytes without zero bytes. `what` names it in error messages. */
 export function checkName (name: unknown, what: string): string {
-  encodeText(name, MAX_NAME_BYTES, what)
-  if ((name as string).includes('\0')) throw new InvalidArgumentError(`${what} must not contain a zero byte`)
-  return name as string
+  checkText(name, MAX_NAME_BYTES, what)
+  if (name.includes('\0')) throw new InvalidArgumentError(`${what} must not contain a zero byte`)
+  return name
 }
 
 /** Returns the UTF-8 bytes of a non-empty string that has at most `max` bytes. */
 export function encodeText (text: unknown, max: number, what: string): Uint8Array {
+  checkText(text, max, what)
+  return encoder.encode(text)
+}
+
+function checkText (text: unknown, max: number, what: string): asserts text is string {
   if (typeof text !== 'string' || text === '') throw new InvalidArgumentError(`${what} must be a non-empty string, got ${describe(text)}`)
   // All unpaired surrogates have the same UTF-8 encoding, so two different names could mean the same key.
   if (!text.isWellFormed()) throw new InvalidArgumentError(`${what} must be valid Unicode: it contains half of a surrogate pair`)
-  // A string has at least as many bytes as UTF-16 units, so one that is too long need not be encoded.
-  const bytes = text.length > max ? undefined : encoder.encode(text)
-  if (bytes === undefined || bytes.length > max) {
-    throw new InvalidArgumentError(`${what} has ${(bytes ?? text).length} bytes, at most ${max} are allowed`)
-  }
-  return bytes
+  // A string has at least as many bytes as UTF-16 units, so one that is too long need not be measured.
+  const bytes = text.length > max ? text.length : Buffer.byteLength(text)
+  if (bytes > max) throw new InvalidArgumentError(`${what} has ${bytes} bytes, at most ${max} are allowed`)
 }
 
 /** Returns `prefix` followed by the number as 8 bytes, big-endian, so that keys sort by number. */

@@ -1,5 +1,5 @@
 import { isPaddedVarint, readVarint, varintEnd, writeVarint } from '../../../base/varint.js'
-import { utf8Bytes } from '../../../base/bytes.js'
+import { equalBytes, utf8Bytes } from '../../../base/bytes.js'
 import { Fields } from '../../../base/codec.js'
 
 /** Keeps a byte order mark: without it, two different names would become the same. */
@@ -58,6 +58,9 @@ export class TooManyItemsError extends Error {
  */
 export class Input {
   #offset = 0
+  /** The pushes of a transaction mostly name the same queue, and a comparison is faster than the decoder. */
+  #lastText: { readonly bytes: Uint8Array, readonly text: string } | undefined
+
   /**
    * @param fail - returns the error to throw for a problem
    * @param maxItems - longest list to accept; a longer one is refused before anything is allocated for it
@@ -104,8 +107,10 @@ export class Input {
   text (most: number): string {
     const bytes = this.bytes()
     if (bytes.length > most) throw this.fail(`a text has ${bytes.length} bytes, more than ${most}`)
+    if (this.#lastText !== undefined && equalBytes(this.#lastText.bytes, bytes)) return this.#lastText.text
     try {
-      return strictUtf8.decode(bytes)
+      this.#lastText = { bytes, text: strictUtf8.decode(bytes) }
+      return this.#lastText.text
     } catch {
       throw this.fail('a text is not UTF-8')
     }

@@ -1,4 +1,4 @@
-import { decodeKvCommand } from './kv-command.js'
+import { innerOf } from './kv-command.js'
 import { MAX_QUEUE_DELAY } from '../commands/queue-codec.js'
 import type { KvCommand, TxnCommand, TxnOp } from '../commands/kv-types.js'
 
@@ -8,7 +8,7 @@ export const isDatedPush = (op: TxnOp): op is Extract<TxnOp, { type: 'push' }> &
 
 /** Returns whether a command pushes an item that waits for a date. */
 export function hasDatedPush (command: KvCommand): boolean {
-  if (command.type === 'session') return hasDatedPush(decodeKvCommand(command.command))
+  if (command.type === 'session') return hasDatedPush(innerOf(command))
   return command.type === 'txn' && (command.then.some(isDatedPush) || command.else.some(isDatedPush))
 }
 

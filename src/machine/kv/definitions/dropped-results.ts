@@ -1,5 +1,5 @@
 import { resultTakesSpace } from '../commands/result-codec.js'
-import { decodeKvCommand, encodeKvCommand } from './kv-command.js'
+import { encodeKvCommand, innerOf } from './kv-command.js'
 import type { KvCommand, TxnOp } from '../commands/kv-types.js'
 
 const hasLargeResult = (op: TxnOp): boolean => op.type === 'ack' && resultTakesSpace(op)
@@ -7,7 +7,7 @@ const hasLargeResult = (op: TxnOp): boolean => op.type === 'ack' && resultTakesS
 /** Returns a command with its large results marked as dropped, for a group that is short of disk space. Undefined if it has none. */
 export function withoutResults (command: KvCommand): Uint8Array | undefined {
   if (command.type === 'session') {
-    const inner = withoutResults(decodeKvCommand(command.command))
+    const inner = withoutResults(innerOf(command))
     return inner === undefined ? undefined : encodeKvCommand({ ...command, command: inner })
   }
   if (command.type === 'queue-ack' && resultTakesSpace(command)) return encodeKvCommand({ ...command, result: 'disk' })

@@ -29,7 +29,21 @@ const OWNED = 11
 const STAMPED = 15
 const NO_SECRET = new Uint8Array(0)
 
-const innerOf = ({ command }: Wrapper): KvCommand => decodeKvCommand(command)
+/** Size from which on the command inside another one stays decoded, in bytes. Each fact would otherwise decode it again. */
+const KEPT_INNER_BYTES = 4_096
+const decodedInner = new WeakMap<Wrapper, KvCommand>()
+
+/**
+ * Returns the command inside another one.
+ *
+ * @throws KvCommandError
+ */
+export function innerOf (wrapper: Wrapper): KvCommand {
+  if (wrapper.command.length < KEPT_INNER_BYTES) return decodeKvCommand(wrapper.command)
+  const inner = decodedInner.get(wrapper) ?? decodeKvCommand(wrapper.command)
+  decodedInner.set(wrapper, inner)
+  return inner
+}
 
 /** The facts that a command takes over from the one inside it. */
 const AS_INNER = {

@@ -228,14 +228,14 @@ describe('handleRequest', () => {
   })
 
   it('does not report keys as missing if the group was closed while it read them', async () => {
-    const slice = { isOver: false, turn: async () => { slice.isOver = false } }
+    const slice = { isOver: false, run: (step: () => void) => { slice.isOver = false; step() } }
     const { host, state } = fake({ node: { scheduler: { serving: () => slice } } })
     state.rowNow.mockImplementation(() => { slice.isOver = true; return undefined })
     const keys = Array.from({ length: 40 }, (_, i) => utf8(`k${i}`))
     const read = async (): Promise<unknown> => (await handleRequest(host, request({ getMany: { keys, consistency: Consistency.STALE } }), asker)).gotMany?.values.length
     expect(await read()).toBe(40)
     slice.isOver = false
-    slice.turn = async () => { slice.isOver = false; Object.assign(host.member, { group: undefined }) }
+    slice.run = step => { slice.isOver = false; Object.assign(host.member, { group: undefined }); step() }
     await expect(read()).rejects.toThrow(UnavailableError)
   })
 
