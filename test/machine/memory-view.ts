@@ -1,10 +1,11 @@
+import { finishSteps } from '../../src/base/async/steps.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { decodeKvResult } from '../../src/machine/kv/definitions/kv-result.js'
 import { encodeKvCommand, runEncoded } from '../../src/machine/kv/definitions/kv-command.js'
 import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
 import { QUOTA_KEY } from '../../src/machine/kv/rules/quota-record.js'
 import { byteString } from '../../src/base/bytes.js'
-import type { Steps } from '../../src/base/async/steps.js'
+import type { Work } from '../../src/base/async/steps.js'
 import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv/commands/kv-types.js'
 
 interface Range { readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number }
@@ -64,10 +65,10 @@ export class MemoryView implements View {
 
   deleteRecord (table: RecordTable, key: Uint8Array): void { this.#set(table, key, undefined) }
 
-  * attempt (steps: Steps<KvResult>): Steps<KvResult> {
+  attempt (run: () => Work<KvResult>): KvResult {
     const outer = { before: this.#before, compacted: this.#compactedBefore, writes: this.writes }
     this.begin()
-    const result = yield * steps
+    const result = finishSteps(run())
     if (!result.ok) {
       this.undo()
       this.writes = outer.writes

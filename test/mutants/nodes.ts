@@ -128,7 +128,7 @@ export const storage = [
       name: 'bundle-starts-again',
       bug: 'The first command of a bundle runs again when a later one has waited for the disk',
       find: 'if (thrown instanceof RangeNotLoaded) return thrown.request',
-      replace: 'if (thrown instanceof RangeNotLoaded) {\nif (results.length > 0) advanceSteps(this.#commandSteps(run, commands[0], time), UNLIMITED_SHARE)\nreturn thrown.request\n}',
+      replace: 'if (thrown instanceof RangeNotLoaded) {\nif (results.length > 0) this.#startCommand(run, commands[0], time)\nreturn thrown.request\n}',
       caughtBy: 'test/machine/members.test.ts'
     },
     {

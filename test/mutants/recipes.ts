@@ -78,8 +78,8 @@ export const recipes = [
     {
       name: 'history-not-in-snapshots',
       bug: 'A snapshot contains only the part of the history that is not in the store yet',
-      find: 'of page) yield * piecesOf(',
-      replace: 'of page) piecesOf(',
+      find: 'yield * piecesOf(this.#chunkOf(at),',
+      replace: 'piecesOf(this.#chunkOf(at),',
       caughtBy: 'nodes',
       seeds: 100
     },
@@ -213,8 +213,8 @@ export const recipes = [
     {
       name: 'session-runs-again',
       bug: 'A session ignores its stored results and runs a repeated write again',
-      find: 'const answer = known ?? (yield * run(command))',
-      replace: 'const answer = yield * run(command)',
+      find: 'const running = known ?? run(command)',
+      replace: 'const running = run(command)',
       caughtBy: 'nodes',
       seeds: 200
     }

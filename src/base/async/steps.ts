@@ -3,6 +3,24 @@ import type { Share } from './scheduler.js'
 /** Work that yields wherever it may pause. Its result must not depend on whether it does. */
 export type Steps<T> = Generator<void, T, void>
 
+/** A result, or the steps that lead to it. Short work returns the result, because generators would slow it down by a third. */
+export type Work<T> = T | Steps<T>
+
+export function isSteps<T> (work: Work<T>): work is Steps<T> { return typeof (work as Partial<Steps<T>> | undefined)?.next === 'function' }
+
+/** Runs `work` up to its first pause. If it has ended by then, calls `next` with its result at once, and otherwise after its last step. */
+export function andThen<T, U> (work: Work<T>, next: (result: T) => Work<U>): Work<U> {
+  if (!isSteps(work)) return next(work)
+  const step = work.next()
+  return step.done === true ? next(step.value) : afterPause(work, next)
+}
+
+function * afterPause<T, U> (rest: Steps<T>, next: (result: T) => Work<U>): Steps<U> {
+  yield
+  const work = next(yield * rest)
+  return isSteps(work) ? yield * work : work
+}
+
 /** Number of items, such as rows, that are cheap enough to be handled without a look at the clock. */
 const FEW_ITEMS = 16
 
@@ -10,9 +28,10 @@ const FEW_ITEMS = 16
 export const mayPauseAt = (index: number): boolean => index > 0 && index % FEW_ITEMS === 0
 
 /** Runs steps to their end, without a pause. */
-export function finishSteps<T> (steps: Steps<T>): T {
+export function finishSteps<T> (work: Work<T>): T {
+  if (!isSteps(work)) return work
   for (;;) {
-    const step = steps.next()
+    const step = work.next()
     if (step.done === true) return step.value
   }
 }

@@ -23,7 +23,7 @@ export class ApplyRun {
   readonly results: Uint8Array[] = []
   readonly changes: KvChange[] = []
   readonly ranges = new LoadedRanges()
-  /** The rest of the running command. */
+  /** The rest of a command that has paused. */
   command: Steps<Uint8Array> | undefined
   open: OpenEntry | undefined
   /** Size of the commands that have run since the last look at the clock. See {@link isLookDue}. */
@@ -40,6 +40,9 @@ export class ApplyRun {
     this.#unchecked = (isDue ? 0 : this.#unchecked) + (isPlainWrite(command) ? command.length + WRITE_OVERHEAD : UNCHECKED_BYTES)
     return isDue
   }
+
+  /** Lets the next command begin without a look at the clock, because it has just waited for its turn. */
+  notePause (): void { this.#unchecked = 0 }
 
   /** Notes that a command of the open entry has written. `change` is undefined if it has written only leases or sessions. */
   noteChange (change: KvChange | undefined): void {

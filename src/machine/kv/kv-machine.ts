@@ -2,7 +2,7 @@ import { pipe } from 'it-pipe'
 import { systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { Scheduler, UNLIMITED_SHARE } from '../../base/async/scheduler.js'
-import { advanceSteps, mayPauseAt } from '../../base/async/steps.js'
+import { advanceSteps, andThen, isSteps, mayPauseAt } from '../../base/async/steps.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ClosedError, DiskFullError, StoreCorruptError } from '../../errors.js'
@@ -15,7 +15,7 @@ import { plainVault } from '../../storage/index.js'
 import { ApplyRun, openEntry, takePart, YIELD } from './apply-run.js'
 import { AppliedContext } from './commands/applied-change.js'
 import { encodeBundle } from './commands/bundle.js'
-import { commandSteps } from './definitions/kv-command.js'
+import { startCommand } from './definitions/kv-command.js'
 import { BufferedView, RangeNotLoaded } from './rows/buffered-view.js'
 import { ChangeList } from './history/change-list.js'
 import { cellName, isDeleted } from './rows/overlay.js'
@@ -48,9 +48,9 @@ import { Tally } from './rows/tally.js'
 import { splitKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
 import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
-import type { Steps } from '../../base/async/steps.js'
+import type { Steps, Work } from '../../base/async/steps.js'
 import type { Share } from '../../base/async/scheduler.js'
-import type { BaseState, RangeRequest } from './rows/buffered-view.js'
+import type { BaseState, CommandEffects, RangeRequest } from './rows/buffered-view.js'
 import type { HistoryPart } from './store/read-history.js'
 import type { OpenEntry, Wait } from './apply-run.js'
 import type { OverlayWrite } from './store/write-overlay.js'
@@ -354,13 +354,17 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     while (this.#unstage(this.#serving)) {
       if (results.length === commands.length) return undefined
       const bytes = commands[results.length]
-      const isNew = run.command === undefined
-      run.command ??= this.#commandSteps(run, bytes, time)
-      if (isNew && run.isLookDue(bytes) && this.#serving.isOver) break
+      if (run.command === undefined && run.isLookDue(bytes) && this.#serving.isOver) {
+        run.notePause()
+        break
+      }
       try {
-        const step = advanceSteps(run.command, this.#serving)
-        if (step.done !== true) break
-        results.push(step.value)
+        const work = run.command ?? this.#startCommand(run, bytes, time)
+        if (isSteps(work)) {
+          const step = advanceSteps(run.command = work, this.#serving)
+          if (step.done !== true) break
+          results.push(step.value)
+        } else results.push(work)
       } catch (thrown) {
         run.command = undefined
         if (thrown instanceof RangeNotLoaded) return thrown.request
@@ -372,19 +376,23 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return YIELD
   }
 
-  * #commandSteps (run: ApplyRun, bytes: Uint8Array, time: number): Steps<Uint8Array> {
+  #startCommand (run: ApplyRun, bytes: Uint8Array, time: number): Work<Uint8Array> {
     const context = new AppliedContext(this.#revision + 1, time, this.#commandSet)
     const view = new BufferedView(this, run.ranges)
-    const result = yield * commandSteps(view, bytes, context)
-    const { cells, change, compacted, revision } = yield * view.changed(context.revision)
-    // The command takes effect here, so nothing below may pause.
+    return andThen(startCommand(view, bytes, context), result => andThen(view.changed(context.revision), effects => {
+      this.#takeEffect(run, view, effects)
+      return result
+    }))
+  }
+
+  /** It must not pause, or readers would see a part of the command. */
+  #takeEffect (run: ApplyRun, view: BufferedView, { cells, change, compacted, revision }: CommandEffects): void {
     const isLarge = cells.size >= MANY_CELLS
     for (const [name, cell] of cells) if (!isLarge || !mayBeStaged(cell)) this.#setCell(name, cell, view.before(name, cell))
     if (isLarge) this.#staged = { cells, rest: this.#setStaged(cells, view) }
     this.#history.compacted = compacted
     this.#revision = revision
     if (cells.size > 0) run.noteChange(change)
-    return result
   }
 
   * #setStaged (cells: ReadonlyMap<string, Cell>, view: BufferedView): Steps<void> {

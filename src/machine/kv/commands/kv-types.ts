@@ -1,4 +1,4 @@
-import type { Steps } from '../../../base/async/steps.js'
+import type { Work } from '../../../base/async/steps.js'
 import type { ItemTable } from './queue-codec.js'
 import type { DeadRules, StoredKeep, StoredLimits, StoredSettings } from './queue-options.js'
 
@@ -389,7 +389,7 @@ export type RecordTable = 'lease' | 'attached' | 'answer'
 /**
  * The state as one command sees and changes it. Nothing waits here: if a range is not in memory, the view throws. The machine then loads
  * the range, discards the command's changes, and runs it again. So the function of a command must be pure. A long one
- * returns {@link Steps}. No other command runs during its pauses, and nobody else sees its changes.
+ * returns steps (see {@link Work}). No other command runs during its pauses, and nobody else sees its changes.
  */
 export interface View {
   row: (key: Uint8Array) => KvRow | undefined
@@ -413,7 +413,7 @@ export interface View {
   /**
    * Runs a part of a command, and undoes its changes if it is refused. So that part need not check everything before it changes anything.
    */
-  attempt: (steps: Steps<KvResult>) => Steps<KvResult>
+  attempt: (run: () => Work<KvResult>) => Work<KvResult>
   /** Whether the namespace had a quota before this command. It needs no read. */
   readonly hasQuota: boolean
   /** Growth that counts as usage, but for which the quota does not refuse this command. Rules add to it. Undefined without a quota. */

@@ -1,4 +1,4 @@
-import type { Steps } from '../../../base/async/steps.js'
+import type { Work } from '../../../base/async/steps.js'
 import type { Input, Output } from '../commands/kv-bytes.js'
 import type { CommandContext, Compare, KvResult, RefusalReason, TxnOp, View } from '../commands/kv-types.js'
 import type { TxnRun } from '../rules/txn.js'
@@ -84,7 +84,7 @@ export interface OperationDefinition<Op, Result> extends Codec<Op>, Facts<Op> {
   readonly attachesLease: boolean
   readonly result: Codec<Result>
   /** A refusal undoes the whole transaction. */
-  readonly run: (txn: TxnRun, op: Op) => Result | RefusalReason | Steps<Result | RefusalReason>
+  readonly run: (txn: TxnRun, op: Op) => Work<Result | RefusalReason>
 }
 
 interface CommandFacts<C, Read> extends Codec<C, Read>, Facts<C> {
@@ -107,13 +107,13 @@ export interface CommandDefinition<C, Read = C> extends CommandFacts<C, Read> {
   /** The rule checks first and changes afterwards. So a refusal has nothing to undo, which saves a `View.attempt`. */
   readonly checksFirst?: true
   readonly runInner?: never
-  readonly run: (view: View, command: C, context: CommandContext) => KvResult | Steps<KvResult>
+  readonly run: (view: View, command: C, context: CommandContext) => Work<KvResult>
 }
 
 /** A command around another one. The quota judges the inner one by itself. */
 export interface WrapperDefinition<C> extends CommandFacts<C, C> {
   /** Returns the encoded result. */
-  readonly runInner: (view: View, command: C, context: CommandContext) => Steps<Uint8Array>
+  readonly runInner: (view: View, command: C, context: CommandContext) => Work<Uint8Array>
 }
 
 export const noLeases = (): readonly number[] => []

@@ -1,4 +1,4 @@
-import { mayPauseAt } from '../../../base/async/steps.js'
+import { isSteps, mayPauseAt } from '../../../base/async/steps.js'
 import { hasPrefix } from '../../../base/bytes.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { PutCommand } from '../commands/applied-change.js'
@@ -179,7 +179,7 @@ function * runImport (view: View, command: CommandOf<'import'>, context: Command
   for (const [i, push] of holds ? pushes.entries() : []) {
     if (mayPauseAt(i)) yield
     const pushing = QUEUE_COMMANDS['queue-push'].run(view, push, context)
-    const pushed = 'ok' in pushing ? pushing : yield * pushing
+    const pushed = isSteps(pushing) ? yield * pushing : pushing
     if (!pushed.ok) return pushed
   }
   for (const [i, id] of holds ? ids.entries() : []) {

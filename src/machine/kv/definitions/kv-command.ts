@@ -1,4 +1,4 @@
-import { finishSteps } from '../../../base/async/steps.js'
+import { andThen, finishSteps } from '../../../base/async/steps.js'
 import { varintSize, writeVarint } from '../../../base/varint.js'
 import { allocateShared } from '../../../base/bytes.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
@@ -14,7 +14,7 @@ import { DELETE, KEY_COMMANDS, PUT, PUT_LEASED } from './key-commands.js'
 import { encodeKvRefused, encodeKvResult } from './kv-result.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
 import { advancesClock, UPKEEP_COMMANDS } from './upkeep-commands.js'
-import type { Steps } from '../../../base/async/steps.js'
+import type { Work } from '../../../base/async/steps.js'
 import type { CommandContext, CommandOf, KvCommand, KvResult, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Load, Uses, WrapperDefinition } from './definition.js'
 
@@ -66,9 +66,9 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
       return out.byte(SESSION).number(lease).number(sequence).number(acknowledged).bytes(secret).raw(command)
     },
     read: { [SESSION]: readSession },
-    * runInner (view, session, context) {
-      const answer = yield * runSession(view, session, inner => commandSteps(view, inner, context))
-      return typeof answer === 'string' ? encodeKvRefused(answer) : answer
+    runInner: (view, session, context) => {
+      const running = runSession(view, session, inner => startCommand(view, inner, context))
+      return andThen(running, answer => typeof answer === 'string' ? encodeKvRefused(answer) : answer)
     }
   },
   owned: {
@@ -76,14 +76,14 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
     uses: uses => { uses.leader('grant leases for another peer', 'add the owner of a lease to a command: send the command without it') },
     write: (out, { owner, command }) => out.byte(OWNED).text(owner).raw(command),
     read: { [OWNED]: readOwned },
-    runInner: (view, { owner, command }, context) => commandSteps(view, command, { ...context, owner })
+    runInner: (view, { owner, command }, context) => startCommand(view, command, { ...context, owner })
   },
   stamped: {
     ...AS_INNER, set: stamped => Math.max(NEEDED_SETS.kvCommands, neededSet(innerOf(stamped))),
     needsTime: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: advancesClock,
     write: (out, { stamp, command }) => out.byte(STAMPED).number(stamp.now).number(stamp.wall).number(stamp.term).raw(command),
     read: { [STAMPED]: readStamped },
-    runInner: (view, { stamp, command }, context) => runStamped(view, stamp, context, timed => commandSteps(view, command, timed))
+    runInner: (view, { stamp, command }, context) => runStamped(view, stamp, context, timed => startCommand(view, command, timed))
   }
 }
 
@@ -172,7 +172,7 @@ export function decodeKvCommand (bytes: Uint8Array, maxItems?: number): KvComman
  *
  * Throws only what the view throws, and ProtocolVersionError at a `require` of a newer version. Invalid bytes are a refusal.
  */
-export function * commandSteps (view: View, bytes: Uint8Array, context: CommandContext): Steps<Uint8Array> {
+export function startCommand (view: View, bytes: Uint8Array, context: CommandContext): Work<Uint8Array> {
   let command: KvCommand
   try {
     command = decodeKvCommand(bytes)
@@ -181,33 +181,27 @@ export function * commandSteps (view: View, bytes: Uint8Array, context: CommandC
     throw error
   }
   const definition = definitionOf(command)
-  if (definition.runInner !== undefined) return yield * definition.runInner(view, command, context)
+  if (definition.runInner !== undefined) return definition.runInner(view, command, context)
   const before = view.writes
   const running = (view.hasQuota ? runWithQuota : runRule)(view, definition, command, context)
-  const result = 'ok' in running ? running : yield * running
-  return encodeKvResult(view.writes === before && result.ok ? { ...result, revision: view.revision } : result)
+  return andThen(running, result => encodeKvResult(view.writes === before && result.ok ? { ...result, revision: view.revision } : result))
 }
 
-/** Like {@link commandSteps}, without pauses. */
+/** Like {@link startCommand}, without pauses. */
 export function runEncoded (view: View, bytes: Uint8Array, context: CommandContext): Uint8Array {
-  return finishSteps(commandSteps(view, bytes, context))
+  return finishSteps(startCommand(view, bytes, context))
 }
 
 type Rule = CommandDefinition<KvCommand>
 
-function runWithQuota (view: View, rule: Rule, command: KvCommand, context: CommandContext): Steps<KvResult> {
+function runWithQuota (view: View, rule: Rule, command: KvCommand, context: CommandContext): Work<KvResult> {
   const { obeysQuota } = rule
   const isLimited = typeof obeysQuota === 'function' ? obeysQuota(command, view) : obeysQuota
   return runMetered(view, isLimited, context, metered => runRule(metered, rule, command, context))
 }
 
-function runRule (view: View, rule: Rule, command: KvCommand, context: CommandContext): KvResult | Steps<KvResult> {
-  return rule.checksFirst === true ? rule.run(view, command, context) : view.attempt(ruleSteps(view, rule, command, context))
-}
-
-function * ruleSteps (view: View, { run }: Rule, command: KvCommand, context: CommandContext): Steps<KvResult> {
-  const running = run(view, command, context)
-  return 'ok' in running ? running : yield * running
+function runRule (view: View, { checksFirst, run }: Rule, command: KvCommand, context: CommandContext): Work<KvResult> {
+  return checksFirst === true ? run(view, command, context) : view.attempt(() => run(view, command, context))
 }
 
 function readSession (input: Input): CommandOf<'session'> {

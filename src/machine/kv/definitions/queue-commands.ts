@@ -11,7 +11,7 @@ import { isItemId, Queue } from '../rules/queue.js'
 import { MAX_QUEUE_ITEMS, queueKeys } from '../rules/queue-rows.js'
 import { take } from '../rules/queue-take.js'
 import { endingLoad, ITEM_WORK, noLeases, ONE_ITEM, RANGE_WORK } from './definition.js'
-import type { Steps } from '../../../base/async/steps.js'
+import type { Work } from '../../../base/async/steps.js'
 import type { Input } from '../commands/kv-bytes.js'
 import type { CommandOf, KvResult, QueueCommand, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Load } from './definition.js'
@@ -23,7 +23,7 @@ interface QueueDefinition<C> extends Pick<CommandDefinition<C>, OwnFacts> {
   readonly uses?: CommandDefinition<C>['uses']
   /** Checks the fields. The queue recipe checks them too, but commands also come from other nodes. */
   readonly isValid: (command: C) => boolean
-  readonly run: (queue: Queue, command: C) => KvResult | Steps<KvResult>
+  readonly run: (queue: Queue, command: C) => Work<KvResult>
 }
 
 /** Adds what all commands of queues have in common. */

@@ -1,7 +1,7 @@
-import { mayPauseAt } from '../../../base/async/steps.js'
+import { andThen, mayPauseAt } from '../../../base/async/steps.js'
 import { AppliedChange, DeleteEvent, PutEvent } from '../commands/applied-change.js'
 import { isDeleted, cellName } from './overlay.js'
-import type { Steps } from '../../../base/async/steps.js'
+import type { Steps, Work } from '../../../base/async/steps.js'
 import type { Cell, NamedCell, TableSpan } from './overlay.js'
 import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, View } from '../commands/kv-types.js'
 
@@ -153,35 +153,50 @@ export class BufferedView implements View {
     this.#set({ table, key })
   }
 
-  * attempt (steps: Steps<KvResult>): Steps<KvResult> {
+  attempt (run: () => Work<KvResult>): Work<KvResult> {
     const before = { cells: new Map(this.#cells), leases: this.#leases, compacted: this.compacted, writes: this.writes }
     const rewrites = this.#rewrites === undefined ? undefined : new Map(this.#rewrites)
-    const result = yield * steps
-    if (!result.ok) {
-      this.#rewrites = rewrites
-      this.#cells = before.cells
-      this.#leases = before.leases
-      this.compacted = before.compacted
-      this.writes = before.writes
-    }
-    return result
+    return andThen(run(), result => {
+      if (!result.ok) {
+        this.#rewrites = rewrites
+        this.#cells = before.cells
+        this.#leases = before.leases
+        this.compacted = before.compacted
+        this.writes = before.writes
+      }
+      return result
+    })
   }
 
   /** Returns the command's changes, in the order in which it last wrote each key. */
-  * changed (revision: number): Steps<CommandEffects> {
+  changed (revision: number): Work<CommandEffects> {
+    const events = Array.of<KvEvent>()
+    if (this.#cells.size > FEW_CELLS) return this.#manyChanged(events, revision)
+    for (const [name, cell] of this.#cells) this.#addEvent(events, name, cell)
+    return this.#effects(events, revision)
+  }
+
+  * #manyChanged (events: KvEvent[], revision: number): Steps<CommandEffects> {
     if (this.#rewrites !== undefined) yield * this.#moveRewritten(this.#rewrites)
     let count = 0
-    const events = Array.of<KvEvent>()
     for (const [name, cell] of this.#cells) {
       if (mayPauseAt(count++)) yield
-      const { table, key, row } = cell
-      // For every cell, so that `before` reads nothing from the store while the changes take effect.
-      const before = this.before(name, cell)
-      if (table !== 'row') continue
-      if (row !== undefined) events.push(new PutEvent(row))
-      // A row that the same command has created and deleted never existed for anybody else.
-      else if (before?.row !== undefined) events.push(new DeleteEvent(key))
+      this.#addEvent(events, name, cell)
     }
+    return this.#effects(events, revision)
+  }
+
+  #addEvent (events: KvEvent[], name: string, cell: Cell): void {
+    const { table, key, row } = cell
+    // For every cell, so that `before` reads nothing from the store while the changes take effect.
+    const before = this.before(name, cell)
+    if (table !== 'row') return
+    if (row !== undefined) events.push(new PutEvent(row))
+    // A row that the same command has created and deleted never existed for anybody else.
+    else if (before?.row !== undefined) events.push(new DeleteEvent(key))
+  }
+
+  #effects (events: KvEvent[], revision: number): CommandEffects {
     return {
       cells: this.#cells,
       change: events.length === 0 ? undefined : new AppliedChange(revision, events),

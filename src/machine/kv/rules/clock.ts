@@ -1,8 +1,9 @@
+import { andThen } from '../../../base/async/steps.js'
 import { concat, hasPrefix, prefixEnd } from '../../../base/bytes.js'
 import { readU64, u64 } from '../../../base/codec.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { deleteKey, putKey } from './write-row.js'
-import type { Steps } from '../../../base/async/steps.js'
+import type { Work } from '../../../base/async/steps.js'
 import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
 
 /**
@@ -124,14 +125,15 @@ export function schedule (view: View, entry: DueEntry, context: CommandContext):
 export function unschedule (view: View, entry: DueEntry): void { deleteKey(view, dueKey(entry)) }
 
 /** Runs a command with the time of its stamp, which never goes back behind the stored time. Stores it if the command changes something. */
-export function * runStamped<T> (view: View, stamp: Stamp, context: CommandContext, run: (context: CommandContext) => Steps<T>): Steps<T> {
+export function runStamped<T> (view: View, stamp: Stamp, context: CommandContext, run: (context: CommandContext) => Work<T>): Work<T> {
   const stored = decodeClock(view.row(NOW_KEY)?.value)
   const now = Math.max(stored.now, stamp.now)
   const before = view.writes
-  const result = yield * run({ ...context, stamp: { ...stamp, now } })
-  // Also for a new term alone: the other members must learn that this leader's clock may be behind their own estimates.
-  if (view.writes > before && (now !== stored.now || stamp.term !== stored.term)) {
-    putKey(view, { key: NOW_KEY, value: concat(u64(now), u64(stamp.term)) }, context)
-  }
-  return result
+  return andThen(run({ ...context, stamp: { ...stamp, now } }), result => {
+    // Also for a new term alone: the other members must learn that this leader's clock may be behind their own estimates.
+    if (view.writes > before && (now !== stored.now || stamp.term !== stored.term)) {
+      putKey(view, { key: NOW_KEY, value: concat(u64(now), u64(stamp.term)) }, context)
+    }
+    return result
+  })
 }

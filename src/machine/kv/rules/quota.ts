@@ -1,11 +1,11 @@
-import { mayPauseAt } from '../../../base/async/steps.js'
+import { andThen, mayPauseAt } from '../../../base/async/steps.js'
 import { byteString, hasPrefix, keyAfter, prefixEnd } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { CLOCK_ROWS } from './clock.js'
 import { dropStaleExpiry } from './expiry.js'
 import { isTimelineKey, QUEUE_ROWS } from './queue-rows.js'
 import { ALL_TIMELINES, keysOfRow, needsCount, QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
-import type { Steps } from '../../../base/async/steps.js'
+import type { Steps, Work } from '../../../base/async/steps.js'
 import type { CommandContext, KvResult, KvRow, QuotaExcess, QuotaLimits, QuotaRecord, View } from '../commands/kv-types.js'
 
 /**
@@ -88,16 +88,12 @@ function readStep (view: View, range: Parameters<View['rows']>[0]): { rows: Size
 const isOfClock = (key: Uint8Array): boolean => hasPrefix(key, CLOCK_ROWS)
 
 /** Runs a command in a namespace that has a quota, and updates the usage. If it `isLimited`, it may not make the usage exceed a limit. */
-export function runMetered (view: View, isLimited: boolean, context: CommandContext, run: MeteredRule): Steps<KvResult> {
-  return view.attempt(meteredSteps(view, isLimited, context, run))
+export function runMetered (view: View, isLimited: boolean, context: CommandContext, run: (view: View) => Work<KvResult>): Work<KvResult> {
+  const meter = new MeteredView(view)
+  return view.attempt(() => andThen(run(meter), result => updateUsage(view, meter, isLimited, result, context)))
 }
 
-type MeteredRule = (view: View) => KvResult | Steps<KvResult>
-
-function * meteredSteps (view: View, isLimited: boolean, context: CommandContext, run: MeteredRule): Steps<KvResult> {
-  const meter = new MeteredView(view)
-  const running = run(meter)
-  const result = 'ok' in running ? running : yield * running
+function * updateUsage (view: View, meter: MeteredView, isLimited: boolean, result: KvResult, context: CommandContext): Steps<KvResult> {
   const quota = result.ok && meter.touched.size > 0 ? quotaAt(view) : undefined
   if (quota === undefined) return result
   const { grown, added } = yield * measure(view, quota, meter.touched.values())
@@ -191,7 +187,7 @@ class MeteredView implements View {
   records (...range: Parameters<View['records']>): ReturnType<View['records']> { return this.view.records(...range) }
   putRecord (...record: Parameters<View['putRecord']>): void { this.view.putRecord(...record) }
   deleteRecord (...at: Parameters<View['deleteRecord']>): void { this.view.deleteRecord(...at) }
-  attempt (steps: Steps<KvResult>): Steps<KvResult> { return this.view.attempt(steps) }
+  attempt (run: () => Work<KvResult>): Work<KvResult> { return this.view.attempt(run) }
   leasesOf (owner: string): number { return this.view.leasesOf(owner) }
   leaseOfClaim (claim: string): number | undefined { return this.view.leaseOfClaim(claim) }
 

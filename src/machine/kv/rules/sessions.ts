@@ -1,8 +1,9 @@
+import { isSteps } from '../../../base/async/steps.js'
 import { CodecError, Reader, u64, Writer } from '../../../base/codec.js'
 import { KeptResults } from './kept-results.js'
 import { countResults, hasTooManyResults } from './quota-record.js'
 import { MAX_SESSION_ANSWERS, MAX_SESSION_BYTES } from '../commands/kv-types.js'
-import type { Steps } from '../../../base/async/steps.js'
+import type { Steps, Work } from '../../../base/async/steps.js'
 import type { KvCommand, RefusalReason, View } from '../commands/kv-types.js'
 
 /** The stored state of a session, without its results. */
@@ -53,7 +54,7 @@ export function decodeSession (value: Uint8Array): SessionRecord {
  */
 export function * runSession (
   view: View, { lease, sequence, acknowledged, secret = NO_SECRET, command }: Extract<KvCommand, { type: 'session' }>,
-  run: (command: Uint8Array) => Steps<Uint8Array>
+  run: (command: Uint8Array) => Work<Uint8Array>
 ): Steps<Uint8Array | RefusalReason> {
   const key = sessionKey(lease)
   if (!leaseExists(view, key)) return 'no-such-session'
@@ -67,7 +68,8 @@ export function * runSession (
   // The oldest unconfirmed command is always accepted. Only after its result can the later ones be confirmed and forgotten.
   if (known === undefined && sequence > after.floor && isFull(after)) return 'session-full'
   if (known === undefined && view.hasQuota && hasTooManyResults(view, before.kept.bytes - after.kept.bytes)) return 'session-full'
-  const answer = known ?? (yield * run(command))
+  const running = known ?? run(command)
+  const answer = isSteps(running) ? yield * running : running
   // The command may have ended its own session, and then nothing of the session may remain.
   if (!leaseExists(view, key)) return answer
   for (const old of before.kept.before(acknowledged).sequences()) view.deleteRecord('answer', answerKey(lease, old))

@@ -1,4 +1,4 @@
-import { mayPauseAt } from '../../../base/async/steps.js'
+import { isSteps, mayPauseAt } from '../../../base/async/steps.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { concat, equalBytes } from '../../../base/bytes.js'
 import { u64 } from '../../../base/codec.js'
@@ -7,7 +7,7 @@ import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
 import { QueueOperations } from './queue.js'
 import { deleteKey, dropRow, putKey } from './write-row.js'
-import type { Steps } from '../../../base/async/steps.js'
+import type { Steps, Work } from '../../../base/async/steps.js'
 import type {
   CommandContext, Compare, KvOp, KvResult, KvRow, OpOf, OutcomeOf, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View
 } from '../commands/kv-types.js'
@@ -32,8 +32,7 @@ export function * batchSteps (view: View, ops: readonly KvOp[], context: Command
   return { ok: true, type: 'written', revision: context.revision }
 }
 
-type Outcome = TxnOpResult | RefusalReason
-type RuleOf = (op: TxnOp) => { readonly run: (txn: TxnRun, op: TxnOp) => Outcome | Steps<Outcome> }
+type RuleOf = (op: TxnOp) => { readonly run: (txn: TxnRun, op: TxnOp) => Work<TxnOpResult | RefusalReason> }
 
 /** Runs a transaction: compares with the state before it, then runs one of its two lists of operations like {@link batchSteps}. */
 export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext, ruleOf: RuleOf): Steps<KvResult> {
@@ -52,7 +51,7 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
     if (mayPauseAt(results.length)) yield
     run.position = results.length
     const running = ruleOf(op).run(run, op)
-    const result = typeof running === 'string' || 'type' in running ? running : yield * running
+    const result = isSteps(running) ? yield * running : running
     if (typeof result === 'string') return { ok: false, reason: result }
     results.push(result)
   }
