@@ -67,6 +67,18 @@ describe.each([['memory', async () => new MemoryOrderedStore()], ['a disk', asyn
     expect(initial.lastIndex).toBe(9)
   })
 
+  it('can pause at each record of its log while it opens, with the same result', async () => {
+    const on = await create()
+    const group = await created(on, genesis)
+    for (let index = 2; index <= 20; index++) await store(group, on, write(commands(index, index, 1), { term: 1, commit: 1 }))
+    let turns = 0
+    const share = { isOver: true, turn: async () => { turns++ }, run: (step: () => void) => { step() } }
+    const paused = await openGroupStorage(on, NAMESPACE, { share })
+    expect(turns).toBeGreaterThanOrEqual(20)
+    expect(await paused.initial(0)).toEqual(await (await reopen(on)).initial(0))
+    expect(turns).toBeGreaterThanOrEqual(40)
+  })
+
   it('loads the entries that are not applied, and counts applied ones as committed', async () => {
     const on = await create()
     const group = await created(on, genesis)
