@@ -9,12 +9,12 @@ type Node = Awaited<ReturnType<typeof createNode>>
 const listen = ['/ip4/127.0.0.1/tcp/0']
 const alone = { bootstrap: { mode: 'force' } } as const
 
-/** Keeps the namespaces that nobody uses from opening, until the result is disposed. */
-function blockOpenings (node: Node): Disposable {
+/** Keeps the namespaces that nobody uses from opening, until the result is called. */
+function blockOpenings (node: Node): () => void {
   const { openings } = (node.raft as RaftService).parts.node
   const end = defer()
   for (let i = 0; i < 32; i++) void openings.run(`/blocker/${i}`, async () => { await end.promise })
-  return { [Symbol.dispose]: () => { end.resolve(undefined) } }
+  return () => { end.resolve(undefined) }
 }
 
 it('a start opens the namespaces that were in use, and those that a call waits for, before the others', async () => {
@@ -30,15 +30,13 @@ it('a start opens the namespaces that were in use, and those that a call waits f
   }
   await using node = await createNode(options)
   const opened: string[] = []
-  let joins: Array<Promise<unknown>>
-  {
-    using _blocked = blockOpenings(node)
-    joins = names.map(async name => await node.join(name, alone).then(() => opened.push(name)))
-    await Promise.all(joins.slice(2))
-    expect(opened.toSorted()).toEqual(['/raft/read', '/raft/written'])
-    await node.raft.joined('/raft/wanted')?.set('key', 'value')
-    expect(opened).not.toContain('/raft/idle')
-  }
+  const unblock = blockOpenings(node)
+  const joins = names.map(async name => await node.join(name, alone).then(() => opened.push(name)))
+  await Promise.all(joins.slice(2))
+  expect(opened.toSorted()).toEqual(['/raft/read', '/raft/written'])
+  await node.raft.joined('/raft/wanted')?.set('key', 'value')
+  expect(opened).not.toContain('/raft/idle')
+  unblock()
   await Promise.all(joins)
 })
 
@@ -58,14 +56,14 @@ it('a namespace that waits to open tells a founder whether its disk has a group,
   const join = async (node: Node, name: string, keys: string[]): ReturnType<Node['join']> => {
     return await node.join(name, { encryptionKey: { keys }, bootstrap: { timeout: 300 } })
   }
-  const blocked = blockOpenings(old)
+  const unblock = blockOpenings(old)
   const waiting = ['/raft/stored', '/raft/new'].map(async name => await join(old, name, [newKey, oldKey]))
   const [stored, created] = await Promise.all(['/raft/stored', '/raft/new'].map(async name => await join(fresh, name, [newKey])))
   // The silence of its only bootstrap node would keep it from founding.
   await created.waitForLeader()
   await expect(stored.get('key', { signal: AbortSignal.timeout(500) })).rejects.toThrow()
   expect(stored.clusterId).toBeUndefined()
-  blocked[Symbol.dispose]()
+  unblock()
   await Promise.all(waiting)
   await stored.waitForLeader()
   expect(stored.clusterId).toBe(clusterId)

@@ -14,14 +14,15 @@ import type { ActiveNamespaces } from './active-namespaces.js'
 const REASONS = ['caller', 'active', 'founder', 'joined'] as const
 type Reason = typeof REASONS[number]
 
-interface Waiting { reason: Reason, readonly rank: number, readonly start: () => void }
+/** `rank`: see `ActiveNamespaces.rankOf`. It is infinite if a call waits. */
+interface Opening { reason: Reason, rank: number, readonly start: () => void }
 
 /** Lets a node open a few namespaces at a time, those in use first. They then work while the others are still loading. */
 export class Openings {
-  readonly #waiting = new Map<string, Waiting>()
-  readonly #lines = Object.fromEntries(REASONS.map(reason => [reason, new Set<Waiting>()])) as Record<Reason, Set<Waiting>>
-  /** The namespaces in use count apart, so that they need not wait until an idle one has read a long log. */
-  readonly #running = { inUse: 0, others: 0 }
+  readonly #waiting = new Map<string, Opening>()
+  readonly #lines = Object.fromEntries(REASONS.map(reason => [reason, new Set<Opening>()])) as Record<Reason, Set<Opening>>
+  readonly #running = new Set<Opening>()
+  #isDue = false
 
   constructor (
     private readonly admission: Admission, private readonly scheduler: UpkeepDelay,
@@ -34,11 +35,11 @@ export class Openings {
   /** Runs `open` when it is the turn of the namespace. The signal ends only the wait. */
   async run<T> (namespace: string, open: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted()
-    const kind = kindOf(await this.#turn(namespace, signal))
+    const opening = await this.#turn(namespace, signal)
     try {
       return await open()
     } finally {
-      this.#running[kind]--
+      this.#running.delete(opening)
       this.#startNext()
     }
   }
@@ -49,14 +50,15 @@ export class Openings {
     if (waiting === undefined || REASONS.indexOf(waiting.reason) <= REASONS.indexOf(reason)) return
     this.#lines[waiting.reason].delete(waiting)
     waiting.reason = reason
+    if (reason === 'caller') waiting.rank = Infinity
     this.#lines[reason].add(waiting)
-    this.#startNext()
+    this.#startSoon()
   }
 
   /** Ends the wait of a namespace at once, because it closes. Its `open` must then fail. */
   release (namespace: string): void { this.#waiting.get(namespace)?.start() }
 
-  #turn (namespace: string, signal: AbortSignal | undefined): Promise<Reason> {
+  #turn (namespace: string, signal: AbortSignal | undefined): Promise<Opening> {
     return new Promise((resolve, reject) => {
       const rank = this.active.rankOf(namespace)
       const end = (): void => {
@@ -64,13 +66,13 @@ export class Openings {
         this.#waiting.delete(namespace)
         this.#lines[waiting.reason].delete(waiting)
       }
-      const waiting: Waiting = {
+      const waiting: Opening = {
         rank,
         reason: rank > 0 ? 'active' : 'joined',
         start: () => {
           end()
-          this.#running[kindOf(waiting.reason)]++
-          resolve(waiting.reason)
+          this.#running.add(waiting)
+          resolve(waiting)
         }
       }
       const unlisten = whenAborted(signal, () => {
@@ -79,6 +81,16 @@ export class Openings {
       })
       this.#waiting.set(namespace, waiting)
       this.#lines[waiting.reason].add(waiting)
+      this.#startSoon()
+    })
+  }
+
+  /** Not at once, so that the order also holds among the joins that a program makes together. */
+  #startSoon (): void {
+    if (this.#isDue) return
+    this.#isDue = true
+    void Promise.resolve().then(() => {
+      this.#isDue = false
       this.#startNext()
     })
   }
@@ -86,18 +98,17 @@ export class Openings {
   #startNext (): void {
     for (const reason of REASONS) {
       const line = this.#lines[reason]
-      while (line.size > 0 && this.#admits(reason)) {
-        const next = reason === 'active' ? [...line].reduce((a, b) => b.rank > a.rank ? b : a) : line.values().next().value
-        next?.start()
+      while (line.size > 0) {
+        const [next] = reason === 'active' ? [[...line].reduce((a, b) => b.rank > a.rank ? b : a)] : line
+        if (!this.#admits(next)) return
+        next.start()
       }
-      if (line.size > 0) return
     }
   }
 
-  #admits (reason: Reason): boolean {
-    const { inUse, others } = this.#running
-    return (kindOf(reason) === 'inUse' && inUse < this.admission.least) || admits(inUse + others, this.admission, this.scheduler)
+  /** Only equal and higher ranks count for the minimum, so that a namespace in use need not wait until others have read long logs. */
+  #admits ({ rank }: Opening): boolean {
+    if (admits(this.#running.size, this.admission, this.scheduler)) return true
+    return rank > 0 && [...this.#running].filter(other => other.rank >= rank).length < this.admission.least
   }
 }
-
-const kindOf = (reason: Reason): 'inUse' | 'others' => reason === 'caller' || reason === 'active' ? 'inUse' : 'others'

@@ -32,24 +32,22 @@ async function endAll (): Promise<void> {
 }
 
 it('opens first what callers wait for, then what was in use, then what founders ask for', async () => {
-  for (const namespace of ['/a', '/b', '/c', '/busy', '/d', '/e', '/f', '/calls', '/locks']) {
-    void open(namespace)
-    // It takes the place that is kept for namespaces in use.
-    if (namespace === '/busy') openings.hurry(namespace, 'caller')
-  }
+  for (const namespace of ['/a', '/b', '/c', '/d', '/e', '/f', '/calls', '/locks']) void open(namespace)
   openings.hurry('/e', 'founder')
   openings.hurry('/f', 'caller')
   openings.hurry('/f', 'founder')
   openings.hurry('/elsewhere', 'caller')
   await endAll()
-  expect([...begun.keys()]).toEqual(['/a', '/b', '/c', '/busy', '/f', '/locks', '/calls', '/e', '/d'])
+  expect([...begun.keys()]).toEqual(['/f', '/locks', '/calls', '/e', '/a', '/b', '/c', '/d'])
   expect(openings.hasBacklog).toBe(false)
 })
 
 it('opens a namespace in use although the others never end', async () => {
-  for (const namespace of ['/a', '/b', '/c', '/d', '/locks']) void open(namespace)
-  await quiet()
-  expect([...begun.keys()]).toEqual(['/a', '/b', '/c', '/locks'])
+  for (const namespace of ['/a', '/b', '/c', '/d', '/calls', '/locks']) {
+    void open(namespace)
+    await quiet()
+  }
+  expect([...begun.keys()]).toEqual(['/a', '/b', '/c', '/calls', '/locks'])
 })
 
 it('opens only the minimum while steps wait long', async () => {
@@ -68,6 +66,7 @@ it('opens only the minimum while steps wait long', async () => {
 it('ends a wait at an abort or a close, and loses no place by that', async () => {
   const abort = new AbortController()
   for (const namespace of ['/a', '/b', '/c', '/closed']) void open(namespace)
+  await quiet()
   const aborted = open('/aborted', abort.signal)
   abort.abort(new Error('given up'))
   await expect(aborted).rejects.toThrow('given up')
