@@ -65,7 +65,13 @@ export class Copy {
   constructor (private readonly init: CopyInit, readonly name: string) {
     this.#namespace = init.directory.namespaceOf(name)
     this.#health = new CopyHealth(init.ports.clock, init.ports.self)
-    this.#steps = loop(init.ports, `the copy of ${this.#namespace}`, async signal => await this.#step(signal))
+    this.#steps = loop(init.ports, `the copy of ${this.#namespace}`, async signal => {
+      // A node may have thousands of copies, and a start or a change of the rules wakes them all.
+      const share = init.ports.scheduler.upkeep(this.#namespace)
+      if (share.isOver) await share.turn()
+      signal.throwIfAborted()
+      return await this.#step(signal)
+    })
     const { ports, memory, directory, options } = init
     this.adoption = new CopyAdoption({
       ports, memory, directory, name,

@@ -2,6 +2,7 @@ import type { AdoptionPorts } from './adoption-ports.js'
 import type { DiskStats, Raft } from '../api/api.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { Clock } from '../base/async/clock.js'
+import type { Scheduler } from '../base/async/scheduler.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { Log } from '../base/log.js'
 import type { PeerId } from '@libp2p/interface'
@@ -39,6 +40,7 @@ export interface PoolPorts {
   readonly self: string
   readonly nodeName?: string | undefined
   readonly clock: Clock
+  readonly scheduler: Pick<Scheduler, 'upkeep'>
   readonly random: () => number
   readonly log: Log
   /** Undefined on a node without a data directory. */

@@ -31,6 +31,7 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
     self: libp2p.peerId.toString(),
     nodeName,
     clock: systemClock,
+    scheduler: node.scheduler,
     random: Math.random,
     log,
     memory: store === undefined ? undefined : poolMemory(store, pool),

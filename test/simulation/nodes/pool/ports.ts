@@ -61,6 +61,7 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
     self: node.peer,
     nodeName: node.name,
     clock, random, log,
+    scheduler: context.scheduler,
     memory: store === undefined ? undefined : poolMemory(store, pool),
     directories: knownDirectories(context, pool),
     isDiskStalled: () => life.alive && node.shared.health?.isStalled === true,
