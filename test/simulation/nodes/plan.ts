@@ -1,5 +1,6 @@
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { programKinds } from './programs/index.js'
+import type { StepCosts } from './step-costs.js'
 import type { ProgramKind } from './programs/index.js'
 import type { Random } from '../random.js'
 import type { WriteMemoryLimits } from '../../../src/node/context/write-memory.js'
@@ -69,6 +70,8 @@ export interface Plan {
   readonly ahead?: { readonly index: number, readonly ms: number }
   /** Whether every other node has very small budgets of memory. Default: true. */
   readonly tight?: boolean
+  /** Default: steps take no time, so work never pauses. */
+  readonly stepCosts?: StepCosts | undefined
   /** The budget of each node for recent writes. Default: that of a real node. */
   readonly writeMemory?: WriteMemoryLimits
 }

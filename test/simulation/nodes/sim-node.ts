@@ -15,6 +15,8 @@ import { Stops } from '../../../src/node/context/stops.js'
 import { RunningWork } from '../../../src/recipes/shared/running-work.js'
 import { openGroupStorage } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
+import { costlyClock } from './step-costs.js'
+import { Scheduler } from '../../../src/base/async/scheduler.js'
 import { Life } from './life.js'
 import { identities, protocolsOf, SimComponents } from './sim-components.js'
 import { SimDisk } from './sim-disk.js'
@@ -134,11 +136,13 @@ export class SimNode {
     const components = this.components.forService
     const deadlines = new Deadlines(clock)
     const pools = new NodePools()
+    const { stepCosts } = world.plan
     // Every other node has budgets so small that a short run exceeds them.
     const isTight = this.index % 2 === 1 && world.plan.tight !== false
     const tight = isTight ? { engine: { spareEntries: 16 }, kv: { pendingBytes: 2_048, cachedBytes: 4_096, historyBatchBytes: 256 } } : {}
     return {
       components, clock, random, deadlines, pools,
+      scheduler: stepCosts && new Scheduler(costlyClock(life, stepCosts, world.random.fork())),
       network: simulatedNetwork(world, this, components, deadlines),
       storage: this.isClient ? undefined : simulatedStorage(world, this),
       logger: this.components.logger,

@@ -12,6 +12,7 @@ import { serve } from '../../../src/node/member/requests/command-handlers.js'
 import { judge } from './verdict.js'
 import { Watch } from './watch.js'
 import { Workload } from './workload.js'
+import { drawStepCosts } from './step-costs.js'
 import { Random } from '../random.js'
 import { Scheduler } from '../scheduler.js'
 import type { NodeOracle, OracleWorld } from './oracle.js'
@@ -66,6 +67,7 @@ const VOTES_SEED = 0x707e5
 const OLDER_SEED = 0x01de5
 const COMEBACK_SEED = 0xc03eb
 const CLOCK_SEED = 0xc10c4
+const STEPS_SEED = 0x57e95
 const MIXED_SHARE = 0.2
 /** Time limit for the leaders to learn that all members are new, in ms. It is shorter than the longest timeout of a request. */
 const TELLING_MS = 2_000
@@ -98,7 +100,7 @@ export class World {
   constructor (readonly seed: number, protected readonly options: RunOptions = {}) {
     this.random = new Random(seed)
     const drawn = withVotes(withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), new Random(seed ^ VOTES_SEED))
-    const whole = { ...drawn, programs: drawPrograms(new Random(~seed)) }
+    const whole = { ...drawn, programs: drawPrograms(new Random(~seed)), stepCosts: drawStepCosts(new Random(seed ^ STEPS_SEED)) }
     const plan = options.plan === undefined ? withComebacks(whole, new Random(seed ^ COMEBACK_SEED)) : { ...whole, ...options.plan }
     const versions = new Random(seed ^ OLDER_SEED)
     const isDrawn = versions.chance(MIXED_SHARE) && options.plan === undefined
