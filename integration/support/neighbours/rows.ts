@@ -337,10 +337,10 @@ export const ROWS: Readonly<Record<string, Row>> = {
     })]
   },
   backup: {
-    title: 'each node reads a backup of N keys',
+    title: 'each member reads a backup of N keys',
     sizes: [30_000, 300_000],
     prepare: filled,
-    event: [async ({ handle }) => { await drain(handle.backup()) }]
+    event: [members(async ({ handle }) => { await drain(handle.backup()) })]
   },
   'scheduled-backups': {
     title: 'N are founded, written to and backed up',
