@@ -1,7 +1,8 @@
 import { admits } from '../base/async/admission.js'
 import { Convoy } from '../base/async/convoy.js'
-import type { Admission, UpkeepDelay } from '../base/async/admission.js'
+import type { Admission } from '../base/async/admission.js'
 import type { Clock, Timer } from '../base/async/clock.js'
+import type { Scheduler } from '../base/async/scheduler.js'
 
 /** Number of namespaces of a node that form at the same time. */
 const SLOTS: Admission = { least: 8, most: 32 }
@@ -50,7 +51,9 @@ export class FormingSlots {
   #congestedAt = -Infinity
 
   constructor (
-    private readonly clock: Clock, private readonly searches: { readonly hasBacklog: boolean }, private readonly scheduler: UpkeepDelay
+    private readonly clock: Clock,
+    private readonly searches: { readonly hasBacklog: boolean },
+    private readonly scheduler: Pick<Scheduler, 'upkeepDelayMs' | 'control'>
   ) { this.convoy = new Convoy(clock, scheduler) }
 
   /** Whether this node has a backlog of searches. */

@@ -54,7 +54,7 @@ class Node {
 
   constructor (mesh: Mesh, readonly peer: string, options: FormationOptions, readonly disk: Disk, incarnation: string) {
     this.scheduler = new SlowScheduler(mesh.clock)
-    this.slots = new FormingSlots(mesh.clock, this.searches, { upkeepDelayMs: 0 })
+    this.slots = new FormingSlots(mesh.clock, this.searches, { upkeepDelayMs: 0, control: setImmediate })
     this.formation = new Formation({
       self: { peer, incarnation },
       namespace: '/raft/test',

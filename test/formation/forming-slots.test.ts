@@ -5,14 +5,14 @@ import { ManualClock, quiet } from './clock.js'
 let clock: ManualClock
 let slots: FormingSlots
 let searches: { hasBacklog: boolean }
-let scheduler: { upkeepDelayMs: number }
+let scheduler: { upkeepDelayMs: number, control: (step: () => void) => void }
 /** Namespaces that may form, in order, each with the function that gives its slot back. */
 let started: Map<string, () => void>
 
 beforeEach(() => {
   clock = new ManualClock()
   searches = { hasBacklog: false }
-  scheduler = { upkeepDelayMs: 0 }
+  scheduler = { upkeepDelayMs: 0, control: setImmediate }
   slots = new FormingSlots(clock, searches, scheduler)
   started = new Map()
 })

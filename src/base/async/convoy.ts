@@ -1,7 +1,7 @@
 import { defer } from './deferred.js'
-import type { UpkeepDelay } from './admission.js'
 import type { Clock } from './clock.js'
 import type { Deferred } from './deferred.js'
+import type { Scheduler } from './scheduler.js'
 
 /** Longest wait, in ms. */
 const MAX_WAIT_MS = 100
@@ -15,14 +15,14 @@ const MAX_SIZE = 32
 export class Convoy {
   #next: { readonly departure: Deferred<undefined>, readonly since: number, size: number } | undefined
 
-  constructor (private readonly clock: Pick<Clock, 'now' | 'setImmediate'>, private readonly scheduler: UpkeepDelay) {}
+  constructor (private readonly clock: Pick<Clock, 'now'>, private readonly scheduler: Pick<Scheduler, 'upkeepDelayMs' | 'control'>) {}
 
   /** Resolves when the write or message may leave. Returns undefined if it may leave at once. */
   join (): Promise<void> | undefined {
     if (this.#next === undefined) {
       if (this.scheduler.upkeepDelayMs === 0) return undefined
       this.#next = { departure: defer(), since: this.clock.now(), size: 0 }
-      this.clock.setImmediate(this.#look)
+      this.scheduler.control(this.#look)
     }
     this.#next.size++
     return this.#next.departure.promise
@@ -32,7 +32,7 @@ export class Convoy {
     const next = this.#next
     if (next === undefined) return
     if (this.scheduler.upkeepDelayMs > 0 && next.size < MAX_SIZE && this.clock.now() - next.since < MAX_WAIT_MS) {
-      this.clock.setImmediate(this.#look)
+      this.scheduler.control(this.#look)
       return
     }
     this.#next = undefined

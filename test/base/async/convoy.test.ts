@@ -5,8 +5,8 @@ import { ManualClock } from '../../formation/clock.js'
 /** Lets `count` join while steps wait. A round of the event loop takes 5 ms. */
 function gather (count: number): { clock: ManualClock, scheduler: { upkeepDelayMs: number }, convoy: Convoy, left: number[] } {
   const clock = new ManualClock()
-  const scheduler = { upkeepDelayMs: 10 }
-  const convoy = new Convoy({ now: () => clock.now(), setImmediate: fire => clock.setTimer(5, fire) }, scheduler)
+  const scheduler = { upkeepDelayMs: 10, control: (step: () => void) => { clock.setTimer(5, step) } }
+  const convoy = new Convoy(clock, scheduler)
   const left: number[] = []
   for (let i = 0; i < count; i++) void convoy.join()?.then(() => left.push(clock.now()))
   return { clock, scheduler, convoy, left }

@@ -21,7 +21,7 @@ it('a node that was just removed still tells new nodes that there is a group', a
     random: () => 0.5,
     newId: () => '0123456789abcdef',
     store: { batch: async () => {} },
-    forming: new FormingSlots(new ManualClock(), { hasBacklog: false }, { upkeepDelayMs: 0 }),
+    forming: new FormingSlots(new ManualClock(), { hasBacklog: false }, { upkeepDelayMs: 0, control: setImmediate }),
     scheduler: { upkeep: () => UNLIMITED_SHARE },
     exchange: { enter: () => {}, leave: () => {}, tell: () => {}, isApart: () => false },
     names: { enter: () => {}, leave: () => {} },
