@@ -54,7 +54,7 @@ async function found (founding: Founding, storage: GroupStorage, backup: OpenedB
   const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
   const manifest = await stage(storage, backup, meta, limits)
   const { namespace, vault, slot } = storage
-  const machine = new KvMachine({ store, namespace, vault, slot, log: storage })
+  const machine = new KvMachine({ store, namespace, vault, slot, log: storage, scheduler: founding.scheduler })
   await machine.open()
   try {
     const ops: StoreOp[] = []

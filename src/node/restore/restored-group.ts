@@ -7,6 +7,7 @@ import { encodeKvCommand } from '../../machine/index.js'
 import { encodeConfiguration, makeConfiguration, MAX_POLICY_LENGTH } from '../../raft/configuration.js'
 import { decodePolicy, emptyPolicy, encodePolicy } from '../../access/policy.js'
 import { memberId } from '../../wire/index.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { GroupOrigin } from '../../lineage/origin.js'
 import type { Configuration, Entry } from '../../raft/types.js'
 import type { GroupIdentity, OrderedStore } from '../../storage/index.js'
@@ -58,6 +59,8 @@ export interface Founding {
   readonly revision?: number
   /** Cluster ids of the groups of this name that a pool has ended, the most recent one last. */
   readonly ended?: readonly string[] | undefined
+  /** The scheduler of the node, if it is running. */
+  readonly scheduler?: Scheduler
 }
 
 /** Identity of a new group, and of this node in it. */

@@ -98,9 +98,9 @@ export class NodeAdoptionPorts implements AdoptionPorts {
   }
 
   async found (namespace: string, { id, revision, from, ended }: NewGroup, options: JoinOptions, signal: AbortSignal): Promise<void> {
-    const { self, clock } = this.parts().node
+    const { self, clock, scheduler } = this.parts().node
     const identity = { clusterId: fromString(id, 'base16'), incarnation: this.newId() }
-    const founding = { store: this.#store, self: self.toString(), identity, now: clock.wall(), revision, ended }
+    const founding = { store: this.#store, self: self.toString(), identity, now: clock.wall(), revision, ended, scheduler }
     if (from === 'backup') await this.setAside(namespace, id, options)
     await this.#withStorage(namespace, options, async storage => {
       if (storage.identity !== undefined && hex(storage.identity.clusterId) === id) return
