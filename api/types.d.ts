@@ -405,6 +405,10 @@ declare module 'raftmesh' {
   export interface Compacted {
     readonly bytesBefore: number;
     readonly bytesAfter: number;
+    readonly held?: {
+      readonly bytes: number;
+      readonly namespaces: string[];
+    } | undefined;
   }
   export class CompactedError extends RaftMeshError {
     readonly compacted?: number | undefined;

@@ -164,6 +164,7 @@ export const RISKS = [
   'membership/recovered-leases.test.ts',
   'mesh/first-hours.test.ts',
   'mesh/old-hubs.test.ts',
+  'neighbours/worst-rows.test.ts',
   'overload/open-loop.test.ts',
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',

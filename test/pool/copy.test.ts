@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { hooksIn } from '../../src/api/pool-hooks.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
+import { UNLIMITED_SHARE } from '../../src/base/async/scheduler.js'
 import { silentLog } from '../../src/base/log.js'
 import { Copy } from '../../src/pool/copy.js'
 import { Directory, NODES, OWN_RELEASE } from '../../src/pool/directory.js'
@@ -11,6 +12,7 @@ import type { CopyInit } from '../../src/pool/copy.js'
 import type { Placement } from '../../src/pool/directory.js'
 
 const MOVE: Placement = { state: 'ready', id: 'id', nodes: ['other', 'self'], arriving: ['self'], leaving: ['old'] }
+const scheduler = { upkeep: () => UNLIMITED_SHARE }
 
 describe('the target of a move', () => {
   function target () {
@@ -19,7 +21,7 @@ describe('the target of a move', () => {
     const state = vi.fn(() => 'joining')
     const cluster = { clusterId: 'id', state, members: () => [], isLeader: () => false, addEventListener: () => {} }
     const copy = new Copy({
-      ports: { self: 'self', clock, random: () => 0.5, log: silentLog, reach, raft: { join: async () => cluster } },
+      ports: { self: 'self', clock, scheduler, random: () => 0.5, log: silentLog, reach, raft: { join: async () => cluster } },
       memory: { set: async () => {} },
       directory: { namespaceOf: () => '/raft/pool/a', read: async () => undefined },
       options: { optionsOf: () => ({ join: {} }) },
@@ -65,7 +67,7 @@ describe('a new group', () => {
     const change = vi.fn<Directory['change']>()
     const read = async (key: string) => ({ value: { ...OWN_RELEASE, commandSet: key === `${NODES}older` ? COMMAND_SET - 1 : undefined } })
     const copy = new Copy({
-      ports: { self: 'self', clock, random: () => 0.5, log: silentLog, reach: async () => true, raft: { join } },
+      ports: { self: 'self', clock, scheduler, random: () => 0.5, log: silentLog, reach: async () => true, raft: { join } },
       memory: { set },
       directory: Object.assign(new Directory({ namespace: '/raft/pool' } as KeyValue), { read, change }),
       options: { optionsOf: () => ({ join: {} }) },

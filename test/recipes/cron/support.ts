@@ -2,6 +2,7 @@ import { CronScheduler } from '../../../src/recipes/cron/scheduler.js'
 import { progressKey } from '../../../src/recipes/cron/rows.js'
 import { World } from '../support/world.js'
 import { silentLog } from '../../../src/base/log.js'
+import type { Share } from '../../../src/base/async/scheduler.js'
 import type { Log } from '../../../src/base/log.js'
 import type { Answer, Query, QueryType } from '../../../src/protocol/queries.js'
 import type { NodePresence } from '../../../src/recipes/cron/scheduler.js'
@@ -52,7 +53,7 @@ export class CronWorld extends World {
     }
   }
 
-  scheduler (client: SimClient, sight?: NodePresence, log: Log = silentLog): CronScheduler {
+  scheduler (client: SimClient, sight?: NodePresence, log: Log = silentLog, share?: Share): CronScheduler {
     const signal = new AbortController().signal
     const context: RecipeContext = {
       leaseWithGrace: () => { throw new Error('not for a scheduler') },
@@ -60,7 +61,7 @@ export class CronWorld extends World {
       kv: client, live: client, clock: client.process, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => {
         throw new Error('not for a scheduler')
       }, run: async () => { throw new Error('not for cron') }, waitForItems: async () => { throw new Error('not for cron') } }
-    const scheduler = new CronScheduler(context, sight)
+    const scheduler = new CronScheduler(context, sight, share)
     this.schedulers.push(scheduler)
     return scheduler
   }

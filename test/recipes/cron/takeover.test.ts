@@ -22,7 +22,7 @@ async function begin (...names: string[]): Promise<void> {
 const job = (changes: Partial<NewJob> = {}): NewJob => ({ name: 'j', schedule: { every: 10_000 }, delivery: 'at-most-once', ...changes })
 
 describe('a scheduler that takes over', () => {
-  it('plans many jobs in several turns of the event loop', async () => {
+  it('plans many jobs in several steps', async () => {
     const names = Array.from({ length: 120 }, (_, i) => `j${i}`)
     for (const name of names) await world.run(client.cron.add(job({ name })))
     await begin(...names)
@@ -35,9 +35,9 @@ describe('a scheduler that takes over', () => {
       most = Math.max(most, ++now)
       return wall()
     }
-    const later = leader.process.setImmediate.bind(leader.process)
-    leader.process.setImmediate = turn => later(() => { now = 0; turn() })
-    const scheduler = world.scheduler(leader)
+    const run = (step: () => void): void => { leader.process.setImmediate(() => { now = 0; step() }) }
+    const share = { get isOver () { return now >= 30 }, run, turn: async () => { await new Promise<void>(run) } }
+    const scheduler = world.scheduler(leader, undefined, undefined, share)
     scheduler.start()
     await world.advance(1_000)
     expect(looks).toBe(120)

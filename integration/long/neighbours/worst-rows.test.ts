@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest'
+import { faultsOf, Matrix } from '../../support/neighbours/matrix.js'
+import { ROUND_TARGET_MS } from '../../support/neighbours/meter.js'
+
+/** The target with room for a slow machine, and for code that V8 has not compiled yet. */
+const ROUND_LIMIT_MS = 3 * ROUND_TARGET_MS
+
+it.for([['late-founder', 100], ['restart', 60], ['scans', 16]] as const)('a bystander is served beside %s:%i', async ([row, size], { annotate }) => {
+  await using matrix = new Matrix({ kind: 'spawnNode', twin: false, seconds: 3 })
+  const result = await matrix.run(row, size)
+  const { bystander: { member, outage }, nodes, errors } = result
+  await annotate(`median write: ${Math.round(member.medianMs)} ms, longest round: ${Math.round(nodes.longestMs)} ms of CPU, long rounds: ${nodes.long}`)
+  expect({ faults: faultsOf(result), errors }).toEqual({ faults: [], errors: {} })
+  expect(nodes.longestMs).toBeLessThan(ROUND_LIMIT_MS)
+  if (outage !== undefined) expect(outage.openedBefore).toBeLessThan(size / 2)
+})
