@@ -49,6 +49,7 @@ export class FormingSlots {
   #forming = 0
   #changedAt = -Infinity
   #congestedAt = -Infinity
+  #isStopped = false
 
   constructor (
     private readonly clock: Clock,
@@ -95,7 +96,7 @@ export class FormingSlots {
   async enter (namespace: string, signal: AbortSignal, ownClock: Pick<Clock, 'now'> = this.clock): Promise<() => void> {
     signal.throwIfAborted()
     let isCalled = false
-    if (this.#waiting.size === 0 && admits(this.#taken, SLOTS, this.scheduler)) this.#taken++
+    if (this.#waiting.size === 0 && this.#hasFreeSlot) this.#taken++
     else isCalled = await this.#wait(namespace, signal)
     this.#forming++
     this.#changedAt = this.clock.now()
@@ -129,14 +130,19 @@ export class FormingSlots {
 
   /** A peer is forming this namespace now. Starts it here too, if it waits for a slot. */
   call (namespace: string): void {
-    if (this.#called < MAX_CALLED && !this.hasBacklog) this.#waiting.get(namespace)?.(true)
+    if (this.#called < MAX_CALLED && !this.hasBacklog && !this.#isStopped) this.#waiting.get(namespace)?.(true)
   }
+
+  /** Starts no further namespace, because the node stops. Those that wait go on waiting for their signals. */
+  stop (): void { this.#isStopped = true }
+
+  get #hasFreeSlot (): boolean { return !this.#isStopped && admits(this.#taken, SLOTS, this.scheduler) }
 
   /** Gives the free slots to the next namespaces. */
   #startNext (): void {
     if (!this.#isSorted) this.#order.sort((a, b) => a < b ? 1 : -1)
     this.#isSorted = true
-    while (this.#order.length > 0 && admits(this.#taken, SLOTS, this.scheduler)) this.#waiting.get(this.#order.pop() as string)?.(false)
+    while (this.#order.length > 0 && this.#hasFreeSlot) this.#waiting.get(this.#order.pop() as string)?.(false)
   }
 
   /** Resolves with true if the namespace was called, and with false if it has got a slot. */

@@ -176,3 +176,14 @@ it('a node is busy while many namespaces form, and not once they have ended or s
   }
   expect(states).toEqual([true, false, true, false])
 })
+
+it('starts no further namespace once the node stops', async () => {
+  for (let i = 0; i < 34; i++) enter(`/a/${i}`)
+  await quiet()
+  slots.stop()
+  for (const leave of started.values()) leave()
+  slots.call('/a/33')
+  enter('/b')
+  await quiet()
+  expect(started.size).toBe(32)
+})

@@ -1,5 +1,6 @@
 import { admits } from '../../base/async/admission.js'
 import { abortReason, whenAborted } from '../../base/async/signals.js'
+import { ClosedError } from '../../errors.js'
 import type { Admission, UpkeepDelay } from '../../base/async/admission.js'
 import type { ActiveNamespaces } from './active-namespaces.js'
 
@@ -23,6 +24,7 @@ export class Openings {
   readonly #lines = Object.fromEntries(REASONS.map(reason => [reason, new Set<Opening>()])) as Record<Reason, Set<Opening>>
   readonly #running = new Set<Opening>()
   #isDue = false
+  #isStopped = false
 
   constructor (
     private readonly admission: Admission, private readonly scheduler: UpkeepDelay,
@@ -35,6 +37,7 @@ export class Openings {
   /** Runs `open` when it is the turn of the namespace. The signal ends only the wait. */
   async run<T> (namespace: string, open: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted()
+    if (this.#isStopped) throw new ClosedError(`${namespace} was not opened, because this node stops`)
     const opening = await this.#turn(namespace, signal)
     try {
       return await open()
@@ -57,6 +60,9 @@ export class Openings {
 
   /** Ends the wait of a namespace at once, because it closes. Its `open` must then fail. */
   release (namespace: string): void { this.#waiting.get(namespace)?.start() }
+
+  /** Opens no further namespace, because the node stops. Those that wait go on waiting for {@link release}. */
+  stop (): void { this.#isStopped = true }
 
   #turn (namespace: string, signal: AbortSignal | undefined): Promise<Opening> {
     return new Promise((resolve, reject) => {
@@ -96,6 +102,7 @@ export class Openings {
   }
 
   #startNext (): void {
+    if (this.#isStopped) return
     for (const reason of REASONS) {
       const line = this.#lines[reason]
       while (line.size > 0) {

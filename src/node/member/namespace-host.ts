@@ -327,14 +327,15 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     }
     // The group has found damage at once, and its repair has begun.
     if (this.member.damage !== undefined) return
-    const isNew = this.group === undefined
+    const forming = this.group === undefined ? this.#form(storage) : undefined
     this.#run(async () => {
-      if (isNew) await this.#form(storage)
+      if (forming !== undefined) await forming
       this.membership?.keep()
     })
-    if (!isNew) return
-    // If peers refuse this node later, the handle fails instead.
-    await bounded(this.formation.greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
+    if (forming === undefined) return
+    // A close ends the formation, which may still wait for its slot. If peers refuse this node later, the handle fails instead.
+    const greeted = Promise.race([this.formation.greeted, forming])
+    await bounded(greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
   }
 
   /** Loads the storage, and the group if this node has one. */
@@ -357,6 +358,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** Runs `load` when it is this namespace's turn to read from the disk. */
   async #inTurn<T> (store: OrderedStore, { signal }: AbortOptions, load: () => Promise<T>): Promise<T> {
+    // A close releases only a namespace that waits already.
+    this.member.checkOpen()
     return await this.node.openings.run(this.namespace, async () => {
       if (!this.member.isStopping) await this.#nextStep()
       // The node may have stopped while this namespace waited for its turn.

@@ -198,9 +198,12 @@ export class AssembledNode {
 
   /** Closes clients and namespaces. Call it while there are still connections, so that the namespaces can hand over their leadership. */
   async beforeStop (clients: ReadonlyArray<{ close: () => Promise<void> }>, hosts: ReadonlyMap<string, Closable>): Promise<void> {
-    const { space, deadlines, dialer, logger, scheduler } = this.context
+    const { space, deadlines, dialer, forming, logger, openings, scheduler } = this.context
     // First, or other nodes would hand leadership over to this one while it stops.
     this.#balancer?.stop()
+    // Closes take turns with openings and foundings, so most namespaces would otherwise be opened only to be closed.
+    openings.stop()
+    forming.stop()
     await Promise.all(clients.map(async client => { await client.close() }))
     // The hand-over of leadership does not wait for a compaction.
     const spaceStopped = space?.stop()

@@ -78,3 +78,13 @@ it('ends a wait at an abort or a close, and loses no place by that', async () =>
   await quiet()
   expect(begun.size).toBe(4 + 3)
 })
+
+it('opens no further namespace once the node stops, unless its close releases it', async () => {
+  for (const namespace of ['/a', '/b', '/c', '/d', '/e']) void open(namespace)
+  await quiet()
+  openings.stop()
+  await expect(open('/f')).rejects.toThrow('this node stops')
+  openings.release('/e')
+  await endAll()
+  expect([...begun.keys()]).toEqual(['/a', '/b', '/c', '/e'])
+})
