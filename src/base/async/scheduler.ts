@@ -5,6 +5,8 @@ import type { Clock } from './clock.js'
 export const STEP_MS = 1
 /** Time that all steps get in a round of the event loop, in ms. Control gets the same, and so does work that found no step waiting. */
 export const ROUND_MS = 3
+/** A longer step has mostly met the garbage collector or another process. Its namespace must not wait until all have used as much. */
+const MAX_CHARGE_MS = 2 * ROUND_MS
 /** While both classes have steps, serving gets this many times as long as upkeep. */
 const SERVING_PER_UPKEEP = 3
 
@@ -54,14 +56,18 @@ export class Scheduler {
   /** The time by which serving is ahead of its part, in ms. Upkeep is next unless it is negative. */
   #servingLead = 0
   #upkeepWaitedMs = 0
+  #promoted: string | undefined
 
   constructor (clock: SchedulerClock) { this.#clock = clock }
 
   /** For calls, applying, and all that they wait for. */
-  serving (namespace: string): Share { return new QueuedShare(this, this.#serving, namespace) }
+  serving (namespace: string): Share { return new QueuedShare(this, false, namespace) }
 
   /** For foundings, openings, snapshots, scrubs, backups and the like, whoever has asked for them. */
-  upkeep (namespace: string): Share { return new QueuedShare(this, this.#upkeep, namespace) }
+  upkeep (namespace: string): Share { return new QueuedShare(this, true, namespace) }
+
+  /** From now on, the upkeep of this namespace, and of no other one, counts as serving. It may pass its own steps that wait already. */
+  promote (namespace: string | undefined): void { this.#promoted = namespace }
 
   /** Runs `step` at the start of the next round, before all shares. It must end when {@link isRoundOver}. */
   control (step: () => void): void {
@@ -83,17 +89,19 @@ export class Scheduler {
   get upkeepDelayMs (): number { return this.#upkeep.length === 0 ? 0 : this.#upkeepWaitedMs }
 
   /** For the shares. See {@link Share.isOver}. */
-  isOver (queue: StepQueue, namespace: string): boolean {
+  isOver (isUpkeep: boolean, namespace: string): boolean {
     const running = this.#running
-    if (running?.queue === queue && running.namespace === namespace && this.#clock.now() < running.endsAt) return false
+    if (running?.namespace === namespace && running.queue === this.#queueOf(isUpkeep, namespace) && this.#clock.now() < running.endsAt) return false
     return this.#hasSteps || this.isRoundOver
   }
 
   /** For the shares. See {@link Share.run}. */
-  add (queue: StepQueue, namespace: string, run: () => void): void {
-    queue.push({ namespace, run, queuedAt: this.#clock.now() })
+  add (isUpkeep: boolean, namespace: string, run: () => void): void {
+    this.#queueOf(isUpkeep, namespace).push({ namespace, run, queuedAt: this.#clock.now() })
     if (!this.#isStepping) this.#schedule()
   }
+
+  #queueOf (isUpkeep: boolean, namespace: string): StepQueue { return isUpkeep && namespace !== this.#promoted ? this.#upkeep : this.#serving }
 
   get #hasSteps (): boolean { return this.#serving.length + this.#upkeep.length > 0 }
 
@@ -154,7 +162,7 @@ export class Scheduler {
 
   /** Neither class earns credit while it has no steps. */
   #charge (queue: StepQueue, ms: number): void {
-    queue.charge(ms)
+    queue.charge(Math.min(ms, MAX_CHARGE_MS))
     if (queue === this.#upkeep) this.#servingLead = Math.max(this.#servingLead, 0) - SERVING_PER_UPKEEP * ms
     else this.#servingLead = Math.min(this.#servingLead + ms, this.#upkeep.length > 0 ? Infinity : 0)
   }
@@ -167,11 +175,11 @@ export class Scheduler {
 }
 
 class QueuedShare implements Share {
-  constructor (private readonly scheduler: Scheduler, private readonly queue: StepQueue, private readonly namespace: string) {}
+  constructor (private readonly scheduler: Scheduler, private readonly isUpkeep: boolean, private readonly namespace: string) {}
 
-  get isOver (): boolean { return this.scheduler.isOver(this.queue, this.namespace) }
+  get isOver (): boolean { return this.scheduler.isOver(this.isUpkeep, this.namespace) }
 
   turn (): Promise<void> { return new Promise(resolve => { this.run(resolve) }) }
 
-  run (step: () => void): void { this.scheduler.add(this.queue, this.namespace, step) }
+  run (step: () => void): void { this.scheduler.add(this.isUpkeep, this.namespace, step) }
 }

@@ -1,7 +1,8 @@
 import { admits } from '../../base/async/admission.js'
 import { abortReason, whenAborted } from '../../base/async/signals.js'
 import { ClosedError } from '../../errors.js'
-import type { Admission, UpkeepDelay } from '../../base/async/admission.js'
+import type { Admission } from '../../base/async/admission.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { ActiveNamespaces } from './active-namespaces.js'
 
 /**
@@ -16,7 +17,7 @@ const REASONS = ['caller', 'active', 'founder', 'joined'] as const
 type Reason = typeof REASONS[number]
 
 /** `rank`: see `ActiveNamespaces.rankOf`. It is infinite if a call waits. */
-interface Opening { reason: Reason, rank: number, readonly start: () => void }
+interface Opening { readonly namespace: string, reason: Reason, rank: number, readonly start: () => void }
 
 /** Lets a node open a few namespaces at a time, those in use first. They then work while the others are still loading. */
 export class Openings {
@@ -27,7 +28,7 @@ export class Openings {
   #isStopped = false
 
   constructor (
-    private readonly admission: Admission, private readonly scheduler: UpkeepDelay,
+    private readonly admission: Admission, private readonly scheduler: Pick<Scheduler, 'upkeepDelayMs' | 'promote'>,
     private readonly active: Pick<ActiveNamespaces, 'rankOf'>
   ) {}
 
@@ -43,6 +44,7 @@ export class Openings {
       return await open()
     } finally {
       this.#running.delete(opening)
+      this.#promoteFirst()
       this.#startNext()
     }
   }
@@ -73,11 +75,13 @@ export class Openings {
         this.#lines[waiting.reason].delete(waiting)
       }
       const waiting: Opening = {
+        namespace,
         rank,
         reason: rank > 0 ? 'active' : 'joined',
         start: () => {
           end()
           this.#running.add(waiting)
+          this.#promoteFirst()
           resolve(waiting)
         }
       }
@@ -89,6 +93,13 @@ export class Openings {
       this.#lines[waiting.reason].add(waiting)
       this.#startSoon()
     })
+  }
+
+  /** The opening that is most in use would otherwise share its time with the upkeep of hundreds that have just been joined. */
+  #promoteFirst (): void {
+    let first: Opening | undefined
+    for (const opening of this.#running) if (opening.rank > (first?.rank ?? 0)) first = opening
+    this.scheduler.promote(first?.namespace)
   }
 
   /** Not at once, so that the order also holds among the joins that a program makes together. */

@@ -92,6 +92,19 @@ describe('Scheduler', () => {
     expect(Math.max(...waits)).toBeLessThanOrEqual(8 * STEP_MS + ROUND_MS)
   })
 
+  it('does not make a namespace wait for long after the process has stalled in its step', async () => {
+    const node = new Node()
+    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`busy ${i}`), 1_200) })
+    const share = node.scheduler.serving('quiet')
+    await share.turn()
+    node.work('stall', 100)
+    const since = node.time
+    await share.turn()
+    const waited = node.time - since
+    await Promise.all(floods)
+    expect(waited).toBeLessThanOrEqual(8 * (2 * ROUND_MS + STEP_MS))
+  })
+
   it('gives no credit for idleness', async () => {
     const node = new Node()
     const early = ['a', 'b'].map(async name => { await node.flood(name, node.scheduler.serving(name), 900) })
@@ -108,6 +121,13 @@ describe('Scheduler', () => {
       ...Array.from({ length: upkeeps }, async (_, i) => { await node.flood('upkeep', scheduler.upkeep(`${i}`), 800) })
     ])
     expect(Math.abs(node.used.upkeep - 200)).toBeLessThan(15)
+  })
+
+  it('counts the upkeep of the promoted namespace as serving', async () => {
+    const node = new Node()
+    node.scheduler.promote('0')
+    await Promise.all(Array.from({ length: 8 }, async (_, i) => { await node.flood(`${i}`, node.scheduler.upkeep(`${i}`), 800) }))
+    expect(Math.abs(node.used[0] - 600)).toBeLessThan(15)
   })
 
   it('runs control first in each round, and the steps of a share in their order', async () => {

@@ -4,13 +4,14 @@ import { Openings } from '../../../src/node/context/openings.js'
 import { quiet } from '../../formation/clock.js'
 
 const RANKS: Record<string, number> = { '/locks': 9, '/calls': 2 }
-let scheduler: { upkeepDelayMs: number }
+let scheduler: { upkeepDelayMs: number, promote: (namespace: string | undefined) => void }
+let promoted: string | undefined
 let openings: Openings
 /** The namespaces that have begun to open, in order, each with the function that ends that. */
 let begun: Map<string, () => void>
 
 beforeEach(() => {
-  scheduler = { upkeepDelayMs: 0 }
+  scheduler = { upkeepDelayMs: 0, promote: namespace => { promoted = namespace } }
   openings = new Openings({ least: 1, most: 3 }, scheduler, { rankOf: namespace => RANKS[namespace] ?? 0 })
   begun = new Map()
 })
@@ -40,6 +41,17 @@ it('opens first what callers wait for, then what was in use, then what founders 
   await endAll()
   expect([...begun.keys()]).toEqual(['/f', '/locks', '/calls', '/e', '/a', '/b', '/c', '/d'])
   expect(openings.hasBacklog).toBe(false)
+})
+
+it('lets only the opening that is most in use pass the upkeep of others', async () => {
+  for (const namespace of ['/a', '/calls', '/locks']) void open(namespace)
+  for (const namespace of ['/locks', '/calls']) {
+    await quiet()
+    expect(promoted).toBe(namespace)
+    begun.get(namespace)?.()
+  }
+  await quiet()
+  expect(promoted).toBeUndefined()
 })
 
 it('opens a namespace in use although the others never end', async () => {
