@@ -7,6 +7,11 @@ export const STEP_MS = 1
 export const ROUND_MS = 3
 /** A longer step has mostly met the garbage collector or another process. Its namespace must not wait until all have used as much. */
 const MAX_CHARGE_MS = 2 * ROUND_MS
+/**
+ * In a busy application, the steps of a round get this part of the time for which they have waited, up to a limit in ms. With
+ * {@link ROUND_MS} alone, a large command would time out between long tasks of the application.
+ */
+const BUSY_ROUND = { part: 1 / 8, maxMs: 16 }
 /** While both classes have steps, serving gets this many times as long as upkeep. */
 const SERVING_PER_UPKEEP = 3
 
@@ -57,8 +62,15 @@ export class Scheduler {
   #servingLead = 0
   #upkeepWaitedMs = 0
   #promoted: string | undefined
+  /** When the last round ended, if it has left steps. */
+  #leftAt: number | undefined
+  readonly #isInApplication: boolean
 
-  constructor (clock: SchedulerClock) { this.#clock = clock }
+  /** `isInApplication`: a program's own work shares the event loop. */
+  constructor (clock: SchedulerClock, { isInApplication = false } = {}) {
+    this.#clock = clock
+    this.#isInApplication = isInApplication
+  }
 
   /** For calls, applying, and all that they wait for. */
   serving (namespace: string): Share { return new QueuedShare(this, false, namespace) }
@@ -132,7 +144,7 @@ export class Scheduler {
       await this.#reactions()
       let now = this.#clock.now()
       let reactedAt = now
-      const endsAt = this.#endsAt = now + ROUND_MS
+      const endsAt = this.#endsAt = now + this.#roundMs(now)
       while (this.#hasSteps && now < endsAt) {
         const isUpkeep = this.#upkeep.length > 0 && (this.#serving.length === 0 || this.#servingLead >= 0)
         const queue = isUpkeep ? this.#upkeep : this.#serving
@@ -156,8 +168,13 @@ export class Scheduler {
     } finally {
       this.#isStepping = false
       this.#running = this.#endsAt = undefined
+      this.#leftAt = this.#isInApplication && this.#hasSteps ? this.#clock.now() : undefined
       if (this.#hasSteps) this.#schedule()
     }
+  }
+
+  #roundMs (now: number): number {
+    return Math.max(ROUND_MS, Math.min(BUSY_ROUND.maxMs, (now - (this.#leftAt ?? now)) * BUSY_ROUND.part))
   }
 
   /** Neither class earns credit while it has no steps. */

@@ -46,6 +46,7 @@ import { objectionsToStop } from './safe-to-stop.js'
 import { probeVoters } from './silent-voters.js'
 import { findSkipped } from './optional-groups.js'
 import { OpenWarning } from './open-warning.js'
+import { isInApplication } from '../health/lateness.js'
 import { ReadinessRecord } from './readiness-record.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { hasAnyGroup } from '../restore/stored-groups.js'
@@ -253,7 +254,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const { limits, advertise, entryPoints, balanceLeaders } = init
     const shared = {
       components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock),
-      scheduler: new Scheduler(systemClock)
+      scheduler: new Scheduler(systemClock, { isInApplication: isInApplication() })
     }
     const network = new Libp2pNetwork({
       ...shared, advertise, hasDisk, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,

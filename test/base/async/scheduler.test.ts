@@ -62,6 +62,26 @@ describe('Scheduler', () => {
     expect(node.rounds.length).toBeLessThanOrEqual(300 / ROUND_MS + 1)
   })
 
+  it.each([
+    [true, 10, ROUND_MS], [true, 80, 10], [true, 1_000, 16], [false, 1_000, ROUND_MS]
+  ])('in an application (%s), follows a task of %i ms with %i ms of steps', async (isInApplication, taskMs, stepsMs) => {
+    let [time, rounds] = [0, 0]
+    const share = new Scheduler({
+      now: () => time,
+      afterReactions: systemClock.afterReactions,
+      setImmediate: fire => systemClock.setImmediate(() => {
+        time += taskMs
+        rounds++
+        fire()
+      })
+    }, { isInApplication }).serving('a')
+    for (let used = 0; used < 100 * stepsMs; used++) {
+      await share.turn()
+      time++
+    }
+    expect(Math.abs(rounds - 100)).toBeLessThanOrEqual(1)
+  })
+
   it('charges a step with its promise reactions', async () => {
     const node = new Node()
     const share = node.scheduler.serving('late')
