@@ -103,7 +103,8 @@ export class Scheduler {
   /** For the shares. See {@link Share.isOver}. */
   isOver (isUpkeep: boolean, namespace: string): boolean {
     const running = this.#running
-    if (running?.namespace === namespace && running.queue === this.#queueOf(isUpkeep, namespace) && this.#clock.now() < running.endsAt) return false
+    const isOwnStep = running?.namespace === namespace && running.queue === this.#queueOf(isUpkeep, namespace)
+    if (isOwnStep && this.#clock.now() < running.endsAt) return false
     return this.#hasSteps || this.isRoundOver
   }
 
@@ -113,7 +114,9 @@ export class Scheduler {
     if (!this.#isStepping) this.#schedule()
   }
 
-  #queueOf (isUpkeep: boolean, namespace: string): StepQueue { return isUpkeep && namespace !== this.#promoted ? this.#upkeep : this.#serving }
+  #queueOf (isUpkeep: boolean, namespace: string): StepQueue {
+    return isUpkeep && namespace !== this.#promoted ? this.#upkeep : this.#serving
+  }
 
   get #hasSteps (): boolean { return this.#serving.length + this.#upkeep.length > 0 }
 

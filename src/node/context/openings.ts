@@ -2,6 +2,7 @@ import { admits } from '../../base/async/admission.js'
 import { abortReason, whenAborted } from '../../base/async/signals.js'
 import { ClosedError } from '../../errors.js'
 import type { Admission } from '../../base/async/admission.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Scheduler } from '../../base/async/scheduler.js'
 import type { ActiveNamespaces } from './active-namespaces.js'
 
@@ -16,6 +17,9 @@ import type { ActiveNamespaces } from './active-namespaces.js'
 const REASONS = ['caller', 'active', 'founder', 'joined'] as const
 type Reason = typeof REASONS[number]
 
+/** Time after which a refused opening is considered again, in ms. Those that run may hang in a program's own state machine. */
+const AGAIN_MS = 1_000
+
 /** `rank`: see `ActiveNamespaces.rankOf`. It is infinite if a call waits. */
 interface Opening { readonly namespace: string, reason: Reason, rank: number, readonly start: () => void }
 
@@ -26,10 +30,11 @@ export class Openings {
   readonly #running = new Set<Opening>()
   #isDue = false
   #isStopped = false
+  #again: Timer | undefined
 
   constructor (
     private readonly admission: Admission, private readonly scheduler: Pick<Scheduler, 'upkeepDelayMs' | 'promote'>,
-    private readonly active: Pick<ActiveNamespaces, 'rankOf'>
+    private readonly active: Pick<ActiveNamespaces, 'rankOf'>, private readonly clock: Pick<Clock, 'setTimer'>
   ) {}
 
   /** Whether namespaces wait for their turn. */
@@ -64,7 +69,10 @@ export class Openings {
   release (namespace: string): void { this.#waiting.get(namespace)?.start() }
 
   /** Opens no further namespace, because the node stops. Those that wait go on waiting for {@link release}. */
-  stop (): void { this.#isStopped = true }
+  stop (): void {
+    this.#isStopped = true
+    this.#again?.cancel()
+  }
 
   #turn (namespace: string, signal: AbortSignal | undefined): Promise<Opening> {
     return new Promise((resolve, reject) => {
@@ -113,12 +121,16 @@ export class Openings {
   }
 
   #startNext (): void {
+    this.#again?.cancel()
     if (this.#isStopped) return
     for (const reason of REASONS) {
       const line = this.#lines[reason]
       while (line.size > 0) {
         const [next] = reason === 'active' ? [[...line].reduce((a, b) => b.rank > a.rank ? b : a)] : line
-        if (!this.#admits(next)) return
+        if (!this.#admits(next)) {
+          this.#again = this.clock.setTimer(AGAIN_MS, () => { this.#startNext() })
+          return
+        }
         next.start()
       }
     }

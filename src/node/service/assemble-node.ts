@@ -140,7 +140,7 @@ export class AssembledNode {
     const silences = stops.of(new Silences({ components, entryPoints: init.entryPoints, dialer, port, clock, log }))
     const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, scheduler, deadlines, random, log }))
     const active = stops.of(new ActiveNamespaces({ store, clock, share: scheduler.upkeep('active'), log }))
-    const openings = new Openings({ least: Math.min(LEAST_OPENINGS, inner.openings), most: inner.openings }, scheduler, active)
+    const openings = new Openings({ least: Math.min(LEAST_OPENINGS, inner.openings), most: inner.openings }, scheduler, active, clock)
     const outages = new OutageNotice(clock, message => { warn(message, 'outage') })
     this.#rendezvous = rendezvous
     this.#balancer = engine === undefined || !init.balanceLeaders ? undefined : this.#makeBalancer(engine, openings)

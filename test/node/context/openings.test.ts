@@ -1,18 +1,20 @@
 import { beforeEach, expect, it } from 'vitest'
 import { defer } from '../../../src/base/async/deferred.js'
 import { Openings } from '../../../src/node/context/openings.js'
-import { quiet } from '../../formation/clock.js'
+import { ManualClock, quiet } from '../../formation/clock.js'
 
 const RANKS: Record<string, number> = { '/locks': 9, '/calls': 2 }
 let scheduler: { upkeepDelayMs: number, promote: (namespace: string | undefined) => void }
 let promoted: string | undefined
 let openings: Openings
+let clock: ManualClock
 /** The namespaces that have begun to open, in order, each with the function that ends that. */
 let begun: Map<string, () => void>
 
 beforeEach(() => {
   scheduler = { upkeepDelayMs: 0, promote: namespace => { promoted = namespace } }
-  openings = new Openings({ least: 1, most: 3 }, scheduler, { rankOf: namespace => RANKS[namespace] ?? 0 })
+  clock = new ManualClock()
+  openings = new Openings({ least: 1, most: 3 }, scheduler, { rankOf: namespace => RANKS[namespace] ?? 0 }, clock)
   begun = new Map()
 })
 
@@ -52,6 +54,16 @@ it('lets only the opening that is most in use pass the upkeep of others', async 
   }
   await quiet()
   expect(promoted).toBeUndefined()
+})
+
+it('opens more once steps wait no longer, although the first ones hang', async () => {
+  scheduler.upkeepDelayMs = 1_000
+  for (const namespace of ['/a', '/b']) void open(namespace)
+  await clock.advance(5_000)
+  expect([...begun.keys()]).toEqual(['/a'])
+  scheduler.upkeepDelayMs = 0
+  await clock.advance(5_000)
+  expect([[...begun.keys()], clock.pending]).toEqual([['/a', '/b'], 0])
 })
 
 it('opens a namespace in use although the others never end', async () => {
