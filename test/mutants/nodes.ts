@@ -272,7 +272,7 @@ export const storage = [
       name: 'bound-stays-after-write',
       bug: 'A write does not raise the bounds, so its rows count as absent',
       find: 'this.#bounds.stored(name, table)',
-      replace: '',
+      replace: 'undefined',
       caughtBy: 'test/machine/kv/rows/stored-bounds.test.ts'
     },
     {
