@@ -105,6 +105,12 @@ export function withFacts<E extends Error> (error: E, facts: ErrorFacts): E {
 
 export const factsOf = (error: unknown): ErrorFacts => (isError(error) ? FACTS.get(error) : undefined) ?? {}
 
+/** Returns an error of the same class and outcome with another message. It is a copy, because many calls can share one error. */
+export function withMessage<E extends RaftMeshError> (error: E, message: string): E {
+  const copy = Object.setPrototypeOf(new Error(message, { cause: error }), Object.getPrototypeOf(error) as object) as E
+  return withFacts(Object.assign(copy, error), factsOf(error))
+}
+
 /** An option, key, value, namespace or argument is invalid. Nothing was changed. */
 export class InvalidArgumentError extends RaftMeshError { static override readonly name: string = 'InvalidArgumentError' }
 /** A namespace does not have the form `/raft/<segment>[/<segment>…]`, or is longer than 255 bytes. */

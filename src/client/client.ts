@@ -99,7 +99,7 @@ export class Client extends AdminHandle implements ClientApi {
     const { signal, routing } = this.#requests
     this.context = {
       self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report(),
-      clusterId: () => this.clusterId
+      clusterId: () => this.clusterId, requestMs: init.options.requestMs
     }
     const backlog: BacklogContext = this.#backlog = {
       clock,

@@ -66,7 +66,7 @@ import type { AbortOptions } from '../base/async/signals.js'
 
 /** The parts of the node that a handle uses. */
 export interface HandleContext
-  extends Pick<RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal' | 'whyUnserved'> {
+  extends Pick<RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal' | 'requestMs' | 'whyUnserved'> {
   /** Returns the cluster id of the group that the handle uses now. A merge or a recovery changes it. */
   readonly clusterId?: () => string | undefined
   /** The option `limits.batch`. Only members know it. */
@@ -400,7 +400,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   get #leaseContext (): LeaseContext {
     if (this.#madeLeaseContext !== undefined) return this.#madeLeaseContext
-    const { namespace, base, context: { clock, random, log, signal } } = this
+    const { namespace, base, context: { clock, random, log, signal, requestMs } } = this
     const clusterId = this.#presentGroup
     const renewals = new Renewals({
       namespace, clock, log, clusterId,
@@ -409,7 +409,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
         return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
       }
     })
-    const cleanUp = { kv: base, clock, random, log, signal: base.context.signal }
+    const cleanUp = { kv: base, clock, random, log, requestMs, signal: base.context.signal }
     const leases: LeaseContext['leases'] = {
       revoke: async (id, options) => { await revoke(signal.aborted ? base : this, id, options) },
       grant: async ({ ttl, signal }) => await this.#grantClaimed(ttl, signal)

@@ -1,13 +1,14 @@
 import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../errors.js'
 import { checkOptions, checkSignal } from '../base/arguments.js'
+import { afterTries } from '../base/async/backoff.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { whenAborted } from '../base/async/signals.js'
-import { isWorthRepeating, repeatCleanUp } from '../recipes/shared/clean-up.js'
+import { disposeInTime, isWorthRepeating, repeatCleanUp } from '../recipes/shared/clean-up.js'
 import { giveUpInGroup, hasMoved, holderNameOf } from '../recipes/shared/granting-group.js'
 import { startOfLease } from '../recipes/shared/late-grant.js'
 import { resolveTtl, ttlInGroup } from '../recipes/shared/lease-ttl.js'
 import { printAs } from '../base/print-as.js'
-import type { Timer } from '../base/async/clock.js'
+import type { Clock, Timer } from '../base/async/clock.js'
 import type { CleanUpContext } from '../recipes/shared/clean-up.js'
 import type { ClaimContext, ClaimedLease, GrantedLease, OwnLease } from '../recipes/shared/granting-group.js'
 import type { Grant, GrantContext, KeepOptions } from '../recipes/shared/late-grant.js'
@@ -38,7 +39,7 @@ export interface LeaseContext extends ClaimContext, GrantContext, Pick<CleanUpCo
 export async function holdLease (context: LeaseContext, options: LeaseOptions = {}, graceMs = 0): Promise<HeldLease> {
   checkOptions(options, ['ttl', 'signal'], 'the options of lease')
   const requested = resolveTtl(options.ttl)
-  return await retryHarmless(options.signal, async () => {
+  return await retryHarmless(context.clock, options.signal, async () => {
     const sentAt = context.clock.now()
     const granted = await context.leases.grant({ signal: options.signal, ttl: ttlInGroup(requested, graceMs) })
     return await keepLease(context, { ...granted, ttl: requested, sentAt }, options)
@@ -51,12 +52,14 @@ export async function keepLease (context: LeaseContext, grant: Grant, { signal, 
 }
 
 /** Retries an operation whose outcome is unknown. Use it only for operations that may happen twice. */
-async function retryHarmless<T> (signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
+async function retryHarmless<T> (clock: Clock, signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
+  const beganAt = clock.now()
   for (let tries = 1; ; tries++) {
     try {
       return await run()
     } catch (error) {
-      if (tries === TRIES || !(error instanceof RaftMeshError) || error.outcome !== 'unknown' || signal?.aborted === true) throw error
+      if (!(error instanceof RaftMeshError) || signal?.aborted === true) throw error
+      if (tries === TRIES || error.outcome !== 'unknown') throw afterTries(error, tries, clock.now() - beganAt)
     }
   }
 }
@@ -133,11 +136,7 @@ export class HeldLease implements GrantedLease {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> {
-    try {
-      await this.revoke()
-    } catch (error) {
-      this.context.log('%s: lease %d was not revoked: %s', this.context.namespace, this.id, (error as Error).message)
-    }
+    await disposeInTime(this.context.cleanUp, `${this.context.namespace}: lease ${this.id}`, this.revoke())
   }
 
   #repeatRevocation (): void {
@@ -157,7 +156,7 @@ export class HeldLease implements GrantedLease {
     }
     const end = context.signal.aborted ? undefined : this.end
     try {
-      await retryHarmless(signal, async () => { await (end?.({ signal }, revoke) ?? revoke()) })
+      await retryHarmless(context.clock, signal, async () => { await (end?.({ signal }, revoke) ?? revoke()) })
     } catch (error) {
       if (!(error instanceof LeaseNotFoundError)) throw error
     }

@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { checkOptions } from '../base/arguments.js'
+import { afterTries } from '../base/async/backoff.js'
+import { systemClock } from '../base/async/clock.js'
 import { RaftMeshError } from '../errors.js'
 import { checkHandle } from '../recipes/shared/check-handle.js'
 import { checkName } from '../recipes/shared/names.js'
@@ -36,6 +38,7 @@ export class RaftmeshCoordinator {
   async shouldRun (run: string, ttlMs: number): Promise<boolean> {
     const key = this.#prefix + run
     const claim = randomUUID()
+    const beganAt = systemClock.now()
     for (let tries = 1; ; tries++) {
       try {
         const { succeeded, results: [found] } = await this.#handle.txn({
@@ -46,7 +49,8 @@ export class RaftmeshCoordinator {
         return succeeded || (found?.type === 'get' && Buffer.from(found.row?.value ?? []).toString() === claim)
       } catch (error) {
         // If only the response was lost, this call holds the claim, and nobody else would run the task.
-        if (!(error instanceof RaftMeshError) || error.outcome !== 'unknown' || tries === TRIES) throw error
+        const isUnknown = error instanceof RaftMeshError && error.outcome === 'unknown'
+        if (!isUnknown || tries === TRIES) throw afterTries(error, tries, systemClock.now() - beganAt)
       }
     }
   }

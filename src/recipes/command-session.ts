@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { retry } from '../base/async/backoff.js'
+import { afterTries, retry } from '../base/async/backoff.js'
 import { systemClock } from '../base/async/clock.js'
 import { isBytes } from '../base/realms.js'
 import { BusyError, InvalidArgumentError, messageOf, SessionExpiredError, UnknownOutcomeError } from '../errors.js'
@@ -130,9 +130,13 @@ export async function openCommandSession (
   // A machine without the wrapper would get the opening command, and might throw on all members.
   if (isHandle(group) && (await group.stats({ signal }))?.machineKind === 'plain') throw notWrapped()
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))
+  const beganAt = clock.now()
   const { index, result } = await retry(async () => await group.apply(encodeOpen(secret), { signal }), {
     clock, signal, backoff: RETRY,
-    check: (error, { count }) => { if (!(error instanceof UnknownOutcomeError) || count === OPEN_TRIES) throw error }
+    check: (error, { count }) => {
+      if (error instanceof UnknownOutcomeError && count < OPEN_TRIES) return
+      throw signal?.aborted === true ? error : afterTries(error, count, clock.now() - beganAt)
+    }
   })
   if (!equalBytes(result, encodeOpened(secret))) throw notWrapped()
   return new CommandSession(group, index, secret, clock)

@@ -71,14 +71,14 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     super()
     const { id, namespace, calls, pollMs, requestMs, self, work, log, maxOperations, checkPeer } = init
     const { report, counters, closing: { signal } } = known
-    const shared = { namespace, work, clock: systemClock, whyUnserved: () => report.whyUnserved }
+    const shared = { namespace, work, requestMs, clock: systemClock, whyUnserved: () => report.whyUnserved }
     this.namespace = namespace
     this.pollMs = pollMs
     const newId = (): string => randomBytes(8).toString('hex')
     const clusterId = (): string | undefined => report.servingGroup
     this.context = { ...shared, self, log, maxOperations, checkPeer, signal, random: Math.random, newId, clusterId }
     const backlog: BacklogContext = {
-      ...shared, requestMs, counters, isClosed: () => signal.aborted, isForming: () => report.starting !== undefined
+      ...shared, counters, isClosed: () => signal.aborted, isForming: () => report.starting !== undefined
     }
     const limit = { limitMs: requestMs, lane: namespace }
     const ask = async <K extends QueryType>(query: Query<K>, { progress: _progress, ...options }: AskOptions = {}): Promise<Answer<K>> => {

@@ -11,7 +11,7 @@ import type { SimClient } from '../recipes/support/client.js'
 /** A handle that fails the test if it sends a request. */
 class Untouched extends KvHandle {
   readonly namespace = '/raft/t'
-  protected readonly context: HandleContext = { clock: new ManualClock(), random: () => 0.5, newId: () => '0'.repeat(16), log: silentLog, signal: new AbortController().signal }
+  protected readonly context: HandleContext = { clock: new ManualClock(), requestMs: 10_000, random: () => 0.5, newId: () => '0'.repeat(16), log: silentLog, signal: new AbortController().signal }
   protected readonly pollMs = 1_000
 
   async propose (): Promise<never> { throw new Error('proposed') }

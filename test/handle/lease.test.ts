@@ -31,7 +31,7 @@ class Leases {
     return await holdLease({
       ...context,
       signal: this.closing.signal,
-      cleanUp: { ...context, kv: this, random: () => 0.5, signal: this.closing.signal },
+      cleanUp: { ...context, kv: this, random: () => 0.5, requestMs: 10_000, signal: this.closing.signal },
       renewals: new Renewals({ ...context, clusterId: () => undefined, keepAlive: async (_ids, { signal }) => [await keepAlive(signal).catch(asEnd)] }),
       renew: async (_lease, signal) => { await keepAlive(signal) },
       leases: {

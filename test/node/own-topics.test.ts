@@ -22,7 +22,9 @@ class Noting extends KvHandle {
   readonly needs: RequiredRight[] = []
   readonly topics: string[] = []
   protected override readonly pollMs = 1_000
-  protected override readonly context: HandleContext = { clock: new ManualClock(), random: () => 0.5, newId: () => '0'.repeat(16), log: silentLog, signal: new AbortController().signal }
+  protected override readonly context: HandleContext = {
+    clock: new ManualClock(), requestMs: 10_000, random: () => 0.5, newId: () => '0'.repeat(16), log: silentLog, signal: new AbortController().signal
+  }
 
   override async propose (_what: string, command: Uint8Array): Promise<Proposed> {
     this.needs.push(...rightsForCommand(decodeKvCommand(command)))

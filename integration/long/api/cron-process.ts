@@ -74,7 +74,7 @@ const methods: CronMethods = {
       kv: stopsAtClaim(cluster()),
       live: cluster(),
       clock: systemClock,
-      random: Math.random,
+      requestMs: 10_000, random: Math.random,
       log: silentLog,
       signal: new AbortController().signal,
       run: async () => { throw new Error('not for cron') }

@@ -1,4 +1,4 @@
-import { RaftMeshError } from '../../errors.js'
+import { RaftMeshError, withMessage } from '../../errors.js'
 import { pause } from './signals.js'
 import type { Clock } from './clock.js'
 
@@ -30,6 +30,12 @@ export interface Failures {
   readonly last?: unknown
   /** The last error with an unknown outcome. If there is one, an attempt may have happened, or may still happen. */
   readonly doubt?: RaftMeshError | undefined
+}
+
+/** Returns the error with which a call ends after several tries. Adds the time of all, because the error of a try gives only its own. */
+export function afterTries (error: unknown, tries: number, ms: number): unknown {
+  if (tries === 1 || !(error instanceof RaftMeshError)) return error
+  return withMessage(error, `${error.message} (${tries} tries took ${Math.round(ms)} ms in all)`)
 }
 
 export interface RetryPolicy {

@@ -114,10 +114,11 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   protected get context (): HandleContext {
-    const { member: { signal }, node: { clock, random, newId, self, work }, log, options } = this.host
+    const { member: { signal }, node: { clock, random, newId, self, work }, log, options: { limits, requestMs } } = this.host
     const whyUnserved = (): string => this.#whyLeaderless()
     const clusterId = (): string | undefined => this.host.servingGroup
-    return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations: options.limits.batch, whyUnserved, clusterId }
+    const maxOperations = limits.batch
+    return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations, requestMs, whyUnserved, clusterId }
   }
 
   get clusterId (): string | undefined { return this.#member.clusterId }

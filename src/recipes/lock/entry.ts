@@ -1,5 +1,5 @@
 import { MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../errors.js'
-import { retry } from '../../base/async/backoff.js'
+import { afterTries, retry } from '../../base/async/backoff.js'
 import { hex } from '../../base/bytes.js'
 import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { resolveTtl, ttlInGroup } from '../shared/lease-ttl.js'
@@ -129,6 +129,7 @@ class Join {
     const { refuse, graceMs = 0, ...request } = this.request
     const join = { claim: this.#claim, ttl: ttlInGroup(ttl, graceMs), peer: self }
     const uniform = refuse === undefined ? {} : { uniform: true as const }
+    const beganAt = clock.now()
     let sentAt: number
     return await retry(async ({ doubt }) => {
       sentAt = clock.now()
@@ -140,7 +141,7 @@ class Join {
         if (doubt === undefined) throw error
         this.#firstSentAt ??= sentAt
         if (!isTransient(error) || signal?.aborted === true) throw error
-        if (count >= TRIES && clock.now() - this.#firstSentAt >= ttl) throw unknownAfter(error)
+        if (count >= TRIES && clock.now() - this.#firstSentAt >= ttl) throw afterTries(unknownAfter(error), count, clock.now() - beganAt)
         log('joins the line again after: %s', error.message)
       }
     })

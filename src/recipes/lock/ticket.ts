@@ -1,9 +1,9 @@
-import { ForeignClusterError, isError, LeaseNotFoundError, LockLostError, messageOf, RaftMeshError } from '../../errors.js'
+import { ForeignClusterError, isError, LeaseNotFoundError, LockLostError, messageOf } from '../../errors.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
-import { countCleanUps, noteCleanUp } from '../shared/clean-up.js'
+import { countCleanUps, disposeInTime, noteCleanUp } from '../shared/clean-up.js'
 import { hasMoved, keyInGroup, nameHolder } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
@@ -179,13 +179,5 @@ export class HeldTicket implements Held {
 
   async release (options?: AbortOptions): Promise<void> { await this.ticket.leave(options) }
 
-  async [Symbol.asyncDispose] (): Promise<void> {
-    try {
-      await this.ticket.leave()
-    } catch (error) {
-      // The lease ends by itself. An error thrown here would hide the one that the `using` block threw.
-      if (!(error instanceof RaftMeshError)) throw error
-      this.context.log('%s was not released: %s', this.ticket.what, error.message)
-    }
-  }
+  async [Symbol.asyncDispose] (): Promise<void> { await disposeInTime(this.context, this.ticket.what, this.ticket.leave()) }
 }

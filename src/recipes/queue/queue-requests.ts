@@ -1,4 +1,4 @@
-import { retry } from '../../base/async/backoff.js'
+import { afterTries, retry } from '../../base/async/backoff.js'
 import { MembershipError, UnknownOutcomeError } from '../../errors.js'
 import { workerName } from './queue-failures.js'
 import { NewerCommand } from '../shared/newer-command.js'
@@ -116,7 +116,7 @@ async function sendClaimed (context: RecipeContext, request: TakeRequest): Promi
     clock, random, signal, backoff: RETRY,
     check: (error, { count, doubt }) => {
       if (doubt === undefined || !isTransient(error)) throw error
-      if (count >= TRIES && !insists()) throw doubt
+      if (count >= TRIES && !insists()) throw afterTries(doubt, count, clock.now() - sentAt)
       log('repeats a take from queue %s after: %s', queue, error.message)
     }
   })

@@ -1,6 +1,6 @@
 import { BusyError, messageOf } from '../../errors.js'
 import { backoffMs } from '../../base/async/backoff.js'
-import { pause } from '../../base/async/signals.js'
+import { pause, untilSettled } from '../../base/async/signals.js'
 import { counted } from './running-work.js'
 import { isTransient } from './waiting.js'
 import type { RecipeContext } from './context.js'
@@ -9,7 +9,7 @@ const RETRY = { minMs: 100, maxMs: 1_000 }
 /** Maximum number of clean-ups that one handle repeats. A program that keeps giving up calls in an outage would otherwise pile them up. */
 export const MAX_CLEAN_UPS = 10_000
 
-export type CleanUpContext = Pick<RecipeContext, 'clock' | 'log' | 'random' | 'signal' | 'work'> & { readonly kv: object }
+export type CleanUpContext = Pick<RecipeContext, 'clock' | 'log' | 'random' | 'requestMs' | 'signal' | 'work'> & { readonly kv: object }
 
 /** A request that frees something for others. It must be safe to execute it twice. If it names a lease, it must name its group too. */
 export interface CleanUp {
@@ -56,6 +56,20 @@ export const hasRoomForCleanUp = ({ kv }: Pick<CleanUpContext, 'kv'>): boolean =
 export function whenCleanedUp (handle: object): Promise<void> | undefined {
   const all = running.get(handle)
   return all === undefined || all.size === 0 ? undefined : Promise.all(all).then(() => whenCleanedUp(handle))
+}
+
+/**
+ * Waits for the release at the end of an `await using` block, for at most the timeout of one request. The release then goes on in the
+ * background. Never rejects, because that would hide the one that the block has thrown.
+ */
+export async function disposeInTime (context: CleanUpContext, what: string, releasing: Promise<void>): Promise<void> {
+  let hasEnded = false
+  const ended = releasing.then(() => { hasEnded = true }, (error: unknown) => {
+    hasEnded = true
+    context.log('%s was not released: %s', what, messageOf(error))
+  })
+  await untilSettled(context.clock, context.requestMs, ended)
+  if (!hasEnded) void noteCleanUp(context, ended)
 }
 
 /** Returns whether a failed clean-up may succeed later: the group was not reached, or the caller has stopped waiting. */

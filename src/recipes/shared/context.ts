@@ -65,6 +65,8 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   readonly self?: string
   /** The work that a shutdown of the node ends. */
   readonly work?: RunningWork | undefined
+  /** The timeout of the handle's calls, in ms. */
+  readonly requestMs: number
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number

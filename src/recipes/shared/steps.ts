@@ -1,4 +1,4 @@
-import { RaftMeshError } from '../../errors.js'
+import { RaftMeshError, withMessage } from '../../errors.js'
 
 /** The number of items that the finished steps of a call have changed. */
 export interface Tally { count: number }
@@ -15,8 +15,6 @@ export async function inSteps (what: string, run: (tally: Tally) => Promise<unkn
   } catch (error) {
     if (tally.count === 0 || !(error instanceof RaftMeshError)) throw error
     const message = `${what} has stopped after ${tally.count} item${tally.count === 1 ? '' : 's'}. Its next step failed: ${error.message}`
-    // A copy, because many calls can share one error.
-    const copy = Object.assign(new Error(message, { cause: error }), error, { outcome: 'unknown' })
-    throw Object.setPrototypeOf(copy, Object.getPrototypeOf(error) as object) as Error
+    throw Object.assign(withMessage(error, message), { outcome: 'unknown' })
   }
 }

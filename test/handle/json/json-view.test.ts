@@ -295,7 +295,7 @@ describe('update', () => {
   })
 
   it('learns the outcome of such a write in a session', async () => {
-    const context = { clock: world.clock, random: () => 0.5, log: silentLog, signal: new AbortController().signal }
+    const context = { clock: world.clock, requestMs: 10_000, random: () => 0.5, log: silentLog, signal: new AbortController().signal }
     const limits = { pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000 }
     const session = await world.run(openSession({ handle: other, context: { ...context, newId: () => '1'.repeat(16) }, ...limits, propose: other.propose.bind(other) }))
     other.fate = what => what === 'txn' && other.sent.get('txn') === 1 ? 'unanswered' : 'done'

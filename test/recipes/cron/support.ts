@@ -58,7 +58,7 @@ export class CronWorld extends World {
     const context: RecipeContext = {
       leaseWithGrace: () => { throw new Error('not for a scheduler') },
       renew: () => { throw new Error('not used') }, keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
-      kv: client, live: client, clock: client.process, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => {
+      kv: client, live: client, clock: client.process, requestMs: 10_000, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => {
         throw new Error('not for a scheduler')
       }, run: async () => { throw new Error('not for cron') }, waitForItems: async () => { throw new Error('not for cron') } }
     const scheduler = new CronScheduler(context, sight, share)

@@ -62,7 +62,10 @@ export class SimClient extends KvHandle {
     super()
     this.process = new ProcessClock(init.clock)
     setMaxListeners(0, this.closing.signal)
-    this.context = { self: init.self, work: init.work, clock: this.process, random: init.random, newId: () => (++ids).toString(16).padStart(16, '0'), log: silentLog, signal: this.closing.signal }
+    this.context = {
+      self: init.self, work: init.work, clock: this.process, requestMs: 10_000, random: init.random,
+      newId: () => (++ids).toString(16).padStart(16, '0'), log: silentLog, signal: this.closing.signal
+    }
   }
 
   override async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
