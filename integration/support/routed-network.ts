@@ -50,7 +50,7 @@ export class RoutedNetwork implements AsyncDisposable {
 
   /** Returns why this machine cannot build such a network, or undefined if it can. */
   static async whyMissing (): Promise<string | undefined> {
-    const programs = await absent(['unshare', 'nsenter', 'setpriv', 'ip', 'nft', 'sysctl'])
+    const programs = await absent(['unshare', 'nsenter', 'setpriv', 'ip', 'tc', 'nft', 'sysctl'])
     if (programs.length > 0) return `${programs.join(', ')} not found, of util-linux, iproute2, nftables and procps`
     try {
       await using network = await RoutedNetwork.open()
@@ -81,6 +81,15 @@ export class RoutedNetwork implements AsyncDisposable {
     const machine = this.#machines.get(host) as Namespace
     await machine.run(['ip', 'link', 'delete', 'eth0'])
     host.publicAddress = await this.#addRouter(machine, options)
+  }
+
+  /** Limits the rate of a machine's link in each direction, in kbit/s. Packets are dropped if they would wait for over 400 ms. */
+  async limit (host: Host, upKbit: number, downKbit = upKbit): Promise<void> {
+    const machine = this.#machines.get(host) as Namespace
+    const router = this.#routers.get(machine)?.router
+    const bucket = (device: string, kbit: number): string[] => `tc qdisc replace dev ${device} root tbf rate ${kbit}kbit burst 8kb latency 400ms`.split(' ')
+    await machine.run(bucket('eth0', upKbit))
+    await (router ?? this.hub).run(bucket(router === undefined ? `port${host.publicAddress.split('.')[3]}` : 'lan', downKbit))
   }
 
   /** Has the router of a home forward `PORT` from now on. */
