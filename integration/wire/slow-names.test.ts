@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { connect, isIP } from 'node:net'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { lookUpHost } from '../../src/base/host-lookups.js'
 import { createNode } from '../../src/index.js'
 import type { LookupOptions } from 'node:dns'
 
@@ -37,6 +38,24 @@ async function delayHandshakes (port: number): Promise<void> {
 }
 
 afterEach(() => { vi.restoreAllMocks() })
+
+it('a dial uses the last addresses of a name while the lookup of another name hangs', async () => {
+  await using server = await createNode({ listen: ['/ip4/127.0.0.1/tcp/0'] })
+  await using client = await createNode()
+  const address = multiaddr(`/dns4/near.test/tcp/${server.addresses()[0].getComponents()[1].value}`)
+  const lookups = vi.spyOn(dns, 'lookup').mockImplementation(lookup as never)
+  await (await client.libp2p.dial(address)).close()
+  let fail = (_error: Error): void => {}
+  lookups.mockImplementationOnce(((_host: string, _options: unknown, done: typeof fail) => { fail = done }) as never)
+  const hanging = lookUpHost('silent.test', {})
+  try {
+    expect((await client.libp2p.dial(address, { force: true })).remotePeer.toString()).toBe(server.peerId.toString())
+  } finally {
+    fail(new Error('EAI_AGAIN'))
+    await expect(hanging).rejects.toThrow('EAI_AGAIN')
+  }
+  expect(lookups.mock.calls.map(([host]) => host)).toEqual(['near.test', 'silent.test'])
+})
 
 describe(`a name with an IPv4 and an IPv6 address, at a round trip of ${ROUND_TRIP_MS} ms`, () => {
   it.each([['dns4', false], ['dns4', true], ['dns', false], ['dns', true]])('is reached by /%s (peer id: %s)', async (protocol, hasPeer) => {

@@ -175,7 +175,7 @@ async function withPeerIds (node: InProcessNode, addresses: readonly Multiaddr[]
 
 /** Returns the peer ids of the nodes that respond at an address, in the order of the resolver. Rejects if none does. */
 async function peersAt (node: InProcessNode, address: Multiaddr, signal: AbortSignal): Promise<string[]> {
-  const addresses = await raceSignal(nameResolver()(address), signal)
+  const addresses = await raceSignal(nameResolver()(address, signal), signal)
   using ending = new LinkedSignal([signal])
   const dials = addresses.map(async each => (await node.libp2p.dial(each, { signal: ending.signal })).remotePeer.toString())
   await Promise.any(dials)

@@ -1,7 +1,8 @@
 import { tcp } from '@libp2p/tcp'
 import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
-import { LinkedSignal } from '../base/async/signals.js'
+import { LinkedSignal, untilSettled } from '../base/async/signals.js'
+import { dropOldest } from '../base/drop-oldest.js'
 import { asError, UnavailableError } from '../errors.js'
 import { hasName, nameResolver } from './peers/dns-names.js'
 import type { Timer } from '../base/async/clock.js'
@@ -12,6 +13,8 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Time after which the next address is dialled, although the one before has not answered yet. Node.js waits as long. */
 const NEXT_ADDRESS_MS = 250
+/** Maximum number of names whose last addresses are kept. */
+const MAX_NAMES = 1_024
 
 /** Without `exclusive`, the workers of Node's cluster module would share one port, and a dial would reach any of them. */
 const LISTEN_OPTIONS: TCPSocketOptions & ListenOptions = { exclusive: true }
@@ -24,16 +27,38 @@ type Dial = (address: Multiaddr, signal: AbortSignal) => Promise<Connection>
  * and abandons an address after 250 ms if the name has another one, so it never connects over a longer round trip.
  */
 export function tcpByName (): ReturnType<typeof tcp> {
-  const resolve = nameResolver()
+  const lastAddresses = new Map<string, readonly Multiaddr[]>()
   return components => {
     const transport = tcp({ listenOpts: LISTEN_OPTIONS })(components)
     const dial = transport.dial.bind(transport)
     transport.dial = async (address, options) => {
       if (!hasName(address)) return await dial(address, options)
-      const addresses = await raceSignal(resolve(address), options.signal)
-      return await firstConnection(addresses, async (each, signal) => await dial(each, { ...options, signal }), options.signal)
+      return await dialName(address, lastAddresses, async (each, signal) => await dial(each, { ...options, signal }), options.signal)
     }
     return transport
+  }
+}
+
+/** A lookup may wait for seconds behind that of a failing name. So a dial tries the name's last addresses if its lookup is slow. */
+async function dialName (
+  address: Multiaddr, lastAddresses: Map<string, readonly Multiaddr[]>, dial: Dial, signal: AbortSignal
+): Promise<Connection> {
+  const name = address.toString()
+  const ended = new AbortController()
+  let isResolved = false
+  const resolving = nameResolver()(address, ended.signal).then(addresses => {
+    lastAddresses.delete(name)
+    dropOldest(lastAddresses.set(name, addresses), MAX_NAMES)
+    return addresses
+  }).finally(() => { isResolved = true })
+  try {
+    await untilSettled(systemClock, NEXT_ADDRESS_MS, resolving)
+    signal.throwIfAborted()
+    const last = isResolved ? undefined : lastAddresses.get(name)
+    const connection = last === undefined ? undefined : await firstConnection(last, dial, signal).catch(() => undefined)
+    return connection ?? await firstConnection(await raceSignal(resolving, signal), dial, signal)
+  } finally {
+    ended.abort()
   }
 }
 

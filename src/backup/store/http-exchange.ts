@@ -3,6 +3,7 @@ import { request as httpsRequest } from 'node:https'
 import { systemClock } from '../../base/async/clock.js'
 import { defer } from '../../base/async/deferred.js'
 import { abortReason, whenAborted } from '../../base/async/signals.js'
+import { socketLookup } from '../../base/host-lookups.js'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 
 export interface HttpRequest {
@@ -29,7 +30,8 @@ const SLICE_BYTES = 64 * 1024
 /** Sends one request, and follows no redirect. It does not use `fetch`, which cannot tell a slow upload from a stalled one. */
 export async function exchange ({ method, url, headers, body, timeoutMs, signal, onActivity }: HttpRequest): Promise<HttpResponse> {
   signal?.throwIfAborted()
-  const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, { method, headers })
+  const closed = new AbortController()
+  const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, { method, headers, lookup: socketLookup(closed.signal) })
   let response: IncomingMessage | undefined
   let failure: Error | undefined
   let isSent = false
@@ -43,6 +45,7 @@ export async function exchange ({ method, url, headers, body, timeoutMs, signal,
     unlisten()
     // A connection is kept for the next request only after a complete exchange.
     if (!isSent || response?.readableEnded !== true) request.destroy()
+    closed.abort()
   }
   request.on('error', fail).on('response', message => {
     response = message.on('error', fail).on('readable', () => { wake() }).on('end', () => { wake() })

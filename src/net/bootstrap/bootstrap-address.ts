@@ -16,6 +16,12 @@ const RESOLVE_MS = 5_000
 const FORMING_MS = 1_000
 /** The same while a group forms and the name has no other node, because this node is then about to found a group alone. */
 const ALONE_MS = 100
+/**
+ * After a failed lookup, a connected node waits this many times as long as the lookup took. A lookup at a silent name server takes many
+ * seconds, and delays the exit of the process. A name that does not exist yet fails at once, and is tried again soon.
+ */
+const REST_FACTOR = 10
+const MAX_REST_MS = 120_000
 
 export interface AddressInit extends TargetInit {
   readonly resolve: ResolveName
@@ -30,7 +36,9 @@ export class BootstrapAddress {
   /** Time at which the name was resolved. Undefined while the resolver works, and after it has failed. */
   #resolvedAt: number | undefined
   #timer: Timer | undefined
-  #isStopped = false
+  /** A node that has a connection does not resolve the name before this time. */
+  #restsUntil = 0
+  readonly #stopping = new AbortController()
   #reported: BootstrapStatus | undefined
 
   constructor (private readonly address: Multiaddr, private readonly init: AddressInit) { this.#failures = new Failures(init.log) }
@@ -41,7 +49,7 @@ export class BootstrapAddress {
   }
 
   stop (): void {
-    this.#isStopped = true
+    this.#stopping.abort()
     this.#timer?.cancel()
     for (const target of this.#targets.values()) target.stop()
   }
@@ -67,7 +75,7 @@ export class BootstrapAddress {
 
   /** Resolves the name again, unless that was done a moment ago. */
   refresh (): void {
-    if (this.#resolvedAt === undefined || this.#isStopped) return
+    if (this.#resolvedAt === undefined || this.#stopping.signal.aborted) return
     if (this.init.clock.now() - this.#resolvedAt >= (this.#otherNodes().length === 0 ? ALONE_MS : FORMING_MS)) this.#resolve()
   }
 
@@ -85,22 +93,33 @@ export class BootstrapAddress {
   }
 
   #resolve (): void {
-    const { resolve, clock, random } = this.init
+    const { resolve, clock } = this.init
+    const { signal } = this.#stopping
+    const beganAt = clock.now()
     this.#timer?.cancel()
     this.#resolvedAt = undefined
-    resolve(this.address).then(addresses => {
-      if (this.#isStopped) return
+    resolve(this.address, signal).then(addresses => {
+      if (signal.aborted) return
       this.#resolvedAt = clock.now()
       this.#timer = clock.setTimer(RESOLVE_MS, () => { this.#resolve() })
       this.#failures.clear()
       this.#setTargets(addresses)
     }, (cause: Error) => {
-      if (this.#isStopped) return
+      if (signal.aborted) return
       // The last known addresses stay, because their nodes may be well while the name server is down.
       this.#failures.add(`Cannot dial bootstrap address ${this.address.toString()} (${cause.message}): will try again, check the name`,
         cause)
-      this.#timer = clock.setTimer(backoffMs(this.#failures.count, RETRY, random), () => { this.#resolve() })
+      this.#restsUntil = clock.now() + Math.min(MAX_REST_MS, REST_FACTOR * (clock.now() - beganAt))
+      this.#retryLater()
       this.#report()
+    })
+  }
+
+  #retryLater (): void {
+    const { clock, random, connectionManager } = this.init
+    this.#timer = clock.setTimer(backoffMs(this.#failures.count, RETRY, random), () => {
+      if (clock.now() < this.#restsUntil && connectionManager.getConnections().length > 0) this.#retryLater()
+      else this.#resolve()
     })
   }
 

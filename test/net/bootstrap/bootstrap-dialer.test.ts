@@ -184,6 +184,42 @@ describe('a name', () => {
   })
 })
 
+describe('a name whose lookups fail', () => {
+  async function start (lookupMs: number): Promise<World & { lookupsIn: (ms: number) => Promise<number> }> {
+    let lookups = 0
+    const world: World = setup([multiaddr('/dns4/a.test/tcp/1')], async () => {
+      lookups++
+      return await new Promise((_resolve, reject) => world.clock.setTimer(lookupMs, () => { reject(new Error('no address')) }))
+    })
+    world.dialer.start()
+    await world.clock.advance(lookupMs)
+    return Object.assign(world, {
+      lookupsIn: async (ms: number) => {
+        const before = lookups
+        await world.clock.advance(ms)
+        return lookups - before
+      }
+    })
+  }
+
+  it('slowly is tried rarely while the node is connected', async () => {
+    const world = await start(10_000)
+    world.dialer.entryPoints()
+    expect(await world.lookupsIn(90_000)).toBe(0)
+    expect(await world.lookupsIn(20_000)).toBe(1)
+  })
+
+  it('slowly is tried soon once the node has lost its connections', async () => {
+    const world = await start(10_000)
+    world.lose()
+    expect(await world.lookupsIn(5_000)).toBe(1)
+  })
+
+  it('at once is tried soon', async () => {
+    expect(await (await start(5)).lookupsIn(5_000)).toBeGreaterThan(2)
+  })
+})
+
 describe('parseBootstrap', () => {
   it('reports invalid addresses, and keeps the others', () => {
     const report = vi.fn()
