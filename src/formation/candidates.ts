@@ -1,5 +1,5 @@
 import { LazySet } from '../base/memory/lazy-collections.js'
-import { dropOldest } from '../base/drop-oldest.js'
+import { dropSpareFirst } from '../base/drop-oldest.js'
 import type { CandidateListener, CandidateSource } from './types.js'
 
 /** Maximum number of candidates kept. Beyond that, most of them are dead peers. */
@@ -44,7 +44,7 @@ export class Candidates implements CandidateSource {
     if (peer === this.self) return
     const wasNamed = this.isNamed(peer)
     this.#found.delete(peer)
-    dropOldest(this.#found.set(peer, isNamed || wasNamed), MAX_CANDIDATES)
+    dropSpareFirst(this.#found.set(peer, isNamed || wasNamed), MAX_CANDIDATES, other => other !== peer && !this.isNamed(other))
     for (const listener of this.#listeners) listener(peer, isNamed)
   }
 }

@@ -1,5 +1,5 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { dropOldest } from '../../base/drop-oldest.js'
+import { dropSpareFirst } from '../../base/drop-oldest.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -44,7 +44,7 @@ export class LostPeers {
     // The failure says nothing about the peer then.
     const restart = isCutOff && !last.hasLeft ? { failures: 1, until: now + GIVE_UP_MS } : { failures: last.failures + 1 }
     this.#losses.set(key, { ...last, ...peer, ...restart, failedAt: now, isAvoided: true })
-    dropOldest(this.#losses, MAX_PEERS)
+    dropSpareFirst(this.#losses, MAX_PEERS, other => other !== key && this.#losses.get(other)?.wasKnown === false)
   }
 
   /** Forgets a peer that has answered. If it was lost, the cause may have been the network, so the others get a new chance too. */

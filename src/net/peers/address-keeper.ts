@@ -5,6 +5,7 @@ import { asError } from '../../errors.js'
 import { extendAges } from '../../libp2p/peer-store-ages.js'
 import { rewriteAddresses } from '../../libp2p/stored-addresses.js'
 import { peerIdOf } from '../../wire/index.js'
+import { mostUseful } from './addresses.js'
 import { ClockSteps } from './clock-steps.js'
 import { MAX_ADDRESSES, readRecord, signRecord } from './peer-record.js'
 import type { SignedAddresses } from './peer-record.js'
@@ -119,15 +120,17 @@ export class AddressKeeper {
     const now = this.clock.now()
     const last = this.#noted.get(key)
     const known = last !== undefined && last.until > now ? last : { addresses: new Set<string>(), until: now + RENEW_MS }
-    const news = multiaddrs.map(address => withoutPeer(address, key)).filter(address => !known.addresses.has(address.toString()))
-      .slice(0, MAX_ADDRESSES - known.addresses.size)
+    const named = mostUseful(multiaddrs, MAX_ADDRESSES).map(address => withoutPeer(address, key))
+    // An address that is named again counts as the newest.
+    const news = named.filter(address => !known.addresses.delete(address.toString()))
+    for (const address of named) known.addresses.add(address.toString())
     if (news.length === 0) return false
-    for (const address of news) known.addresses.add(address.toString())
+    dropOldest(known.addresses, MAX_ADDRESSES)
     put(this.#noted, key, known)
     try {
       await this.#inTurn(key, async () => {
         await rewriteAddresses(this.libp2p, peer, stored => {
-          return { addresses: [...stored?.addresses ?? [], ...news.map(multiaddr => ({ multiaddr, isCertified: false }))] }
+          return { addresses: [...this.#keptBeside(known, stored), ...news.map(multiaddr => ({ multiaddr, isCertified: false }))] }
         })
       })
     } catch (error) {
@@ -208,6 +211,15 @@ export class AddressKeeper {
     })
     put(this.#renewedAt, peer.toString(), this.clock.wall())
     return newest
+  }
+
+  /** Returns the stored addresses that stay. Older unsigned ones make room for those that were noted last: the peer may have moved. */
+  #keptBeside ({ addresses: noted }: Noted, stored: Peer | undefined): Address[] {
+    const dialled = this.#dialled(stored)
+    let room = isOfProgram(stored) ? Infinity : MAX_ADDRESSES - noted.size
+    return stored?.addresses.filter(address => {
+      return address.isCertified || noted.has(address.multiaddr.toString()) || dialled.includes(address) || room-- > 0
+    }) ?? []
   }
 
   /** Returns the unsigned addresses at which this node is connected to a peer. Behind a forwarded port, no other address may work. */

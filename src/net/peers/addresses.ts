@@ -1,5 +1,6 @@
 import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
 import { peerIdFromString } from '@libp2p/peer-id'
+import { isLinkLocal, isPrivate } from '@libp2p/utils'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -51,3 +52,21 @@ export function isCircuit (address: Multiaddr): boolean { return address.getComp
 
 /** Returns whether an address at a relay lacks the peer behind it. Its last peer id is then that of the relay. */
 export function endsAtRelay (address: Multiaddr): boolean { return address.getComponents().at(-1)?.name === 'p2p-circuit' }
+
+/**
+ * Returns at most `most` addresses, in their order. Relayed, public and private addresses take the places in turn, because a peer may be
+ * reachable by only one kind. A host with many container networks has dozens of private ones. Loopback and link-local ones get the rest.
+ */
+export function mostUseful (addresses: readonly Multiaddr[], most: number): Multiaddr[] {
+  if (addresses.length <= most) return [...addresses]
+  const counts = { relayed: 0, public: 0, private: 0, local: addresses.length }
+  const turns = addresses.map((address, index) => ({ index, turn: counts[kindOf(address)]++ }))
+  const chosen = new Set(turns.sort((a, b) => a.turn - b.turn).slice(0, most).map(({ index }) => index))
+  return addresses.filter((_, index) => chosen.has(index))
+}
+
+function kindOf (address: Multiaddr): 'relayed' | 'public' | 'private' | 'local' {
+  if (isCircuit(address)) return 'relayed'
+  if (isLoopback(address) || isLinkLocal(address)) return 'local'
+  return isPrivate(address) ? 'private' : 'public'
+}

@@ -1,5 +1,7 @@
 import { InvalidArgumentError } from '../../errors.js'
 import { signJoin } from '../../formation/index.js'
+import { mostUseful } from './addresses.js'
+import { MAX_ADDRESSES } from './peer-record.js'
 import type { RaftComponents } from './raft-components.js'
 import type { Join } from '../../wire/index.js'
 
@@ -7,6 +9,11 @@ import type { Join } from '../../wire/index.js'
 export interface CurrentGroup { readonly clusterId: Uint8Array, readonly configurationIndex: number }
 
 interface JoiningNode { readonly components: Pick<RaftComponents, 'addressManager' | 'privateKey'>, readonly commandSet: number }
+
+/** Returns the addresses that this node names in a request to join. */
+export function addressesForJoin (addressManager: RaftComponents['addressManager']): string[] {
+  return mostUseful(addressManager.getAddresses(), MAX_ADDRESSES).map(String)
+}
 
 /**
  * Signs this node's own request for a vote. `incarnation`: that of the storage with which it hosts the namespace.
@@ -20,7 +27,7 @@ export async function signOwnJoin (
     throw new InvalidArgumentError(`This node does not host ${namespace}, so it cannot become a voter: call join('${namespace}') instead`)
   }
   const { privateKey, addressManager } = node.components
-  const addresses = addressManager.getAddresses().map(String)
+  const addresses = addressesForJoin(addressManager)
   const known = { commandSet: node.commandSet, machineVersion }
   return await signJoin(privateKey, { namespace, ...group, incarnation, voter: true, addresses, byHand: true, ...known }) as Join
 }

@@ -8,7 +8,7 @@ import { dialSettings } from '../../libp2p/dial-settings.js'
 import { isOtherPeer } from '../../libp2p/other-peer.js'
 import { usableConnections } from '../../wire/index.js'
 import { relaysOf } from './relays.js'
-import { isCircuit, isLoopback } from './addresses.js'
+import { isCircuit, isLoopback, mostUseful } from './addresses.js'
 import { DialRace } from './dial-race.js'
 import { MAX_ADDRESSES } from './peer-record.js'
 import { TakenAddresses } from './taken-addresses.js'
@@ -240,12 +240,18 @@ export class PeerDialer implements Dialer {
   #add (dial: Dial, addresses: readonly Address[], more: readonly Path[] = []): void {
     if (dial.race.size >= MAX_PATHS) return
     const { sorter } = this.settings
-    const paths = addresses.toSorted(sorter ?? signedAddressesFirst).flatMap(({ multiaddr, isCertified }) => {
-      return this.#pathTo(dial, multiaddr, isCertified || sorter !== undefined ? RANK.signed : RANK.unsigned)
-    })
+    const sorted = addresses.toSorted(sorter ?? signedAddressesFirst)
+    const pathsOf = (areSigned: boolean): Path[] => {
+      const own = sorted.flatMap(({ multiaddr, isCertified }) => isCertified === areSigned ? [multiaddr] : [])
+      return mostUseful(own, MAX_ADDRESSES).flatMap(address => this.#pathTo(dial, address, areSigned ? RANK.signed : RANK.unsigned))
+    }
+    // Signed addresses do not use up the places of the others. Behind a forwarded port, only an unsigned one works.
+    const paths = sorter === undefined
+      ? [...pathsOf(true), ...pathsOf(false)]
+      : sorted.flatMap(({ multiaddr }) => this.#pathTo(dial, multiaddr, RANK.signed)).slice(0, MAX_ADDRESSES)
     // A peer that listens only on loopback is on this machine or nowhere.
     const mayBeHidden = addresses.some(({ multiaddr }) => !isLoopback(multiaddr) || isCircuit(multiaddr))
-    dial.race.add([...more, ...paths.slice(0, MAX_ADDRESSES), ...mayBeHidden ? this.#introducedPaths(dial) : []])
+    dial.race.add([...more, ...paths, ...mayBeHidden ? this.#introducedPaths(dial) : []])
   }
 
   #introducedPaths (dial: Dial): Path[] {

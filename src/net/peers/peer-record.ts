@@ -1,6 +1,7 @@
 import { peerIdFromPrivateKey, peerIdFromPublicKey } from '@libp2p/peer-id'
 import { PeerRecord, RecordEnvelope } from '@libp2p/peer-record'
 import { CODE_P2P } from '@multiformats/multiaddr'
+import { mostUseful } from './addresses.js'
 import type { PeerId, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -20,7 +21,7 @@ export interface SignedAddresses {
 
 /** Signs a libp2p peer record, as libp2p's identify service does. */
 export async function signRecord (privateKey: PrivateKey, addresses: readonly Multiaddr[], seq: bigint): Promise<Uint8Array> {
-  const multiaddrs = addresses.slice(0, MAX_ADDRESSES).map(address => address.decapsulateCode(CODE_P2P))
+  const multiaddrs = mostUseful(addresses, MAX_ADDRESSES).map(address => address.decapsulateCode(CODE_P2P))
   const record = new PeerRecord({ peerId: peerIdFromPrivateKey(privateKey), multiaddrs, seqNumber: seq })
   const envelope = await RecordEnvelope.seal(record, privateKey)
   return envelope.marshal()
@@ -35,7 +36,7 @@ export function readRecord (peer: PeerId, bytes: Uint8Array): SignedAddresses | 
     if (!record.peerId.equals(peer) || !peerIdFromPublicKey(envelope.publicKey).equals(peer)) return undefined
     return {
       seq: record.seqNumber,
-      addresses: record.multiaddrs.slice(0, MAX_ADDRESSES),
+      addresses: mostUseful(record.multiaddrs, MAX_ADDRESSES),
       // `validate` throws for a malformed signature, for example one with a wrong length.
       isValid: async () => await envelope.validate(PeerRecord.DOMAIN).catch(() => false)
     }

@@ -59,7 +59,7 @@ export class RendezvousTable {
     here.add(peer)
     this.#peersByKey.set(key, here)
     this.#visits++
-    if (here.size > MAX_PEERS) this.#leave(key, here.values().next().value as string)
+    if (here.size > MAX_PEERS) this.#leave(key, this.#leastUseful([...here]))
     if (this.#visits > MAX_VISITS) this.#makeRoom()
     return others
   }
@@ -102,6 +102,11 @@ export class RendezvousTable {
     if (now - this.#prunedAt < KEPT_MS) return
     this.#prunedAt = now
     for (const [peer, known] of this.#peers) if (this.#isGone(peer, known, now)) for (const key of known.keys.keys()) this.#leave(key, peer)
+  }
+
+  /** Returns the first peer that is not connected, or else the first. Nodes that restart with new ids must not displace those that run. */
+  #leastUseful (peers: readonly string[]): string {
+    return peers.find(peer => !this.#isConnected((this.#peers.get(peer) as Known).id ??= peerIdFromString(peer))) ?? peers[0]
   }
 
   #isGone (peer: string, known: Known, now: number): boolean {

@@ -88,6 +88,24 @@ describe('the address of a peer that another peer reports', () => {
     expect(await stored()).toHaveLength(2 * MAX_ADDRESSES)
   })
 
+  it('displaces the oldest unsigned one at the limit, but no signed one', async () => {
+    await keeper.learn(peer, await signRecord(key, [one], 1n))
+    for (let i = 0; i < MAX_ADDRESSES; i++) await keeper.note(peer, [address(100 + i)])
+    expect(await keeper.note(peer, [address(100)])).toBe(false)
+    expect(await keeper.note(peer, [two])).toBe(true)
+    const addresses = await stored()
+    expect(addresses).toHaveLength(MAX_ADDRESSES + 1)
+    expect(addresses).toEqual(expect.arrayContaining([String(one), ...[two, address(100)].map(each => `${String(each)} (not signed)`)]))
+  })
+
+  it('includes the public and relayed ones of a host with many private networks', async () => {
+    const bridges = Array.from({ length: 40 }, (_, i) => multiaddr(`/ip4/172.17.${i}.1/tcp/1`))
+    const useful = ['/ip4/11.0.0.1/tcp/1', `/ip4/11.0.0.9/tcp/1/p2p/${peerIdFromPrivateKey(other).toString()}/p2p-circuit`]
+    const all = [multiaddr('/ip4/127.0.0.1/tcp/1'), ...bridges, ...useful.map(text => multiaddr(`${text}/p2p/${peer.toString()}`))]
+    const signed = readRecord(peer, await signRecord(key, all, 1n))?.addresses.map(String)
+    expect(signed).toEqual([...bridges.slice(0, MAX_ADDRESSES - 2).map(String), ...useful])
+  })
+
   it('is written to the peer store once, even if many namespaces receive it at the same time', async () => {
     const save = vi.spyOn(peerStore, 'save')
     const record = await signRecord(key, [one], 1n)

@@ -82,6 +82,14 @@ describe("the options of libp2p's connection manager", () => {
 })
 
 describe('a peer with several addresses', () => {
+  it('is dialled at its relay and its unsigned address, however many private ones it has signed', async () => {
+    world.store(peer, [...Array.from({ length: 40 }, (_, i) => `/ip4/172.17.${i}.1/tcp/1`), CIRCUIT], [PUBLIC])
+    void open()
+    await world.pass(2_000)
+    expect(world.tried()).toHaveLength(26)
+    expect(world.tried().slice(-2)).toEqual([PUBLIC, CIRCUIT])
+  })
+
   it('is dialled at signed addresses, then at others, then through relays, without waiting for silent ones', async () => {
     world.store(peer, [CIRCUIT, LOOPBACK, PRIVATE], [PUBLIC])
     const opening = open()

@@ -23,10 +23,11 @@ it('a peer that names many keys does not make the node forget the others', () =>
   expect(table.at('key 139999')).toHaveLength(1)
 })
 
-it('the peers at one key are a bounded number, the last ones', () => {
-  const table = new RendezvousTable(new ManualClock(), { getConnections: () => [] })
-  for (let i = 0; i < 100; i++) table.enter('home', `${i}`, { record: record(i), at: 0 })
-  expect(table.at('home').map(({ peer }) => peer)).toEqual(Array.from({ length: 64 }, (_, i) => `${i + 36}`))
+it.each([0, 3, 100])('the peers at one key are a bounded number: the connected ones (%i), and the last ones', async connected => {
+  const peers = await Promise.all(Array.from({ length: 100 }, async () => peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()))
+  const table = new RendezvousTable(new ManualClock(), { getConnections: peer => peers.indexOf(String(peer)) < connected ? [{}] as never : [] })
+  for (const peer of peers) table.enter('home', peer, { record: record(1), at: 0 })
+  expect(table.at('home').map(({ peer }) => peer)).toEqual(connected === 3 ? [...peers.slice(0, 3), ...peers.slice(-61)] : peers.slice(-64))
 })
 
 it('the id of a peer is parsed once, not for each key', async () => {

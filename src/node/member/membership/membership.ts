@@ -16,6 +16,7 @@ import { membershipRecords } from '../../../access/membership-records.js'
 import { allowListOf, policyOf } from '../../../access/policy-edits.js'
 import { isDeleted } from '../../../access/policy.js'
 import { ProvisionalTimer } from '../../merge/provisional-timer.js'
+import { addressesForJoin } from '../../../net/peers/own-join.js'
 import { allMembers, isMember, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { incarnationOf, peerIdOf } from '../../../wire/index.js'
@@ -395,7 +396,7 @@ export class Membership {
       clusterId: group.clusterId,
       incarnation: incarnationOf(group.self),
       voter: role === 'voter',
-      addresses: components.addressManager.getAddresses().map(String),
+      addresses: addressesForJoin(components.addressManager),
       configurationIndex,
       byHand,
       commandSet,
