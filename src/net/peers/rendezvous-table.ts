@@ -1,4 +1,5 @@
 import { peerIdFromString } from '@libp2p/peer-id'
+import { peerIdOrNone } from './addresses.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 import type { ConnectionManager } from '@libp2p/interface-internal'
@@ -26,7 +27,7 @@ interface Known {
    */
   readonly keys: Map<RendezvousKey, string | undefined>
   /** Set when it is first needed. Parsing it takes about 15 µs, and one request can be about 65,536 peers at their keys. */
-  id?: PeerId
+  id?: PeerId | undefined
 }
 
 /**
@@ -106,7 +107,10 @@ export class RendezvousTable {
 
   /** Returns the first peer that is not connected, or else the first. Nodes that restart with new ids must not displace those that run. */
   #leastUseful (peers: readonly string[]): string {
-    return peers.find(peer => !this.#isConnected((this.#peers.get(peer) as Known).id ??= peerIdFromString(peer))) ?? peers[0]
+    return peers.find(peer => {
+      const id = (this.#peers.get(peer) as Known).id ??= peerIdOrNone(peer)
+      return id === undefined || !this.#isConnected(id)
+    }) ?? peers[0]
   }
 
   #isGone (peer: string, known: Known, now: number): boolean {
