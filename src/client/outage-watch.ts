@@ -1,5 +1,5 @@
 import { logInfo } from '../base/log.js'
-import { OUTAGE_NOTICE_MS } from '../base/outage-notice.js'
+import { OUTAGE_NOTICE_MS, Stalls } from '../base/outage-notice.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { OutageNotice } from '../base/outage-notice.js'
@@ -25,6 +25,7 @@ export interface OutageWatchInit {
 /** Warns once if a client keeps asking in vain. Its consumers, cron workers and watches repeat their requests, and report no error. */
 export class OutageWatch {
   #outage: Outage | undefined
+  readonly #stalls = new Stalls()
 
   constructor (private readonly init: OutageWatchInit) {}
 
@@ -36,9 +37,9 @@ export class OutageWatch {
     const outage = this.#outage ??= { since: now, failedAt: now, needsLeader, state: 'young' }
     outage.failedAt = now
     outage.needsLeader ||= needsLeader
-    if (outage.state !== 'young' || now - outage.since < OUTAGE_NOTICE_MS) return
-    const message = (): string => `A client of ${namespace} has waited for ${this.#secondsOf(outage)} s, and its consumers, cron workers ` +
-      `and watches go on waiting. ${cause()}`
+    if (outage.state !== 'young' || now - outage.since < this.#stalls.patienceMs(outage.since)) return
+    const message = (): string => `A client of ${namespace} has waited for ${this.#secondsOf(outage)} s` +
+      `${this.#stalls.describe(outage.since)}, and its consumers, cron workers and watches go on waiting. ${cause()}`
     const state = notice.give(outage.since, message)
     if (state !== 'later') outage.state = state
   }
@@ -47,6 +48,7 @@ export class OutageWatch {
     const outage = this.#outage
     if (outage === undefined || (outage.needsLeader && !byLeader && this.init.clock.now() - outage.failedAt < OUTAGE_NOTICE_MS)) return
     this.#outage = undefined
+    this.#stalls.add(outage.since, outage.failedAt)
     if (outage.state === 'reported') logInfo(this.init.log, 'the group serves this client again, after %d s', this.#secondsOf(outage))
   }
 

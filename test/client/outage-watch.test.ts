@@ -52,3 +52,10 @@ it('warns although a member without a leader still answers stale reads', () => {
   })
   expect(lines).toEqual([expect.stringContaining('no leader')])
 })
+
+it.each([[8, 10, 1], [8, 80, 0]])('warns of a link that stalls for %i s in every %i s, %i times', (stall, period, warnings) => {
+  const { lines, client, each } = node()
+  const watch = client('/raft/a')
+  each(5 * period, now => { if (now / 1_000 % period < stall) watch.failed(now, true, () => 'silent'); else watch.served(true) })
+  expect(lines.filter(line => line.includes('outage 2 in a row'))).toHaveLength(warnings)
+})

@@ -1,5 +1,5 @@
 import { logInfo } from '../../base/log.js'
-import { OUTAGE_NOTICE_MS } from '../../base/outage-notice.js'
+import { OUTAGE_NOTICE_MS, Stalls } from '../../base/outage-notice.js'
 import { KvMachine, MachineAdapter } from '../../machine/index.js'
 import { isUpkeep } from '../../machine/kv/definitions/kv-command.js'
 import { closesLog, isDeleted } from '../../access/policy.js'
@@ -95,6 +95,7 @@ export class OpenGroup {
   #isRecordingKind = false
   /** Exists while this member has no leader. */
   #outage: (() => void) | undefined
+  readonly #stalls = new Stalls()
   /** The term of the last change of leader or role. */
   #term = 0
   /** Time (monotonic, ms) at which `isChangingLeader` turns false. */
@@ -414,13 +415,16 @@ export class OpenGroup {
       // An optional namespace may wait for a rollout.
       if (route.servedThrough !== undefined || member.state === 'removed' || (options.isOptional && member.isResuming)) return
       const state = outages?.give(since, () => 'Consumers, cron workers and watches wait, and ' +
-        `${Math.round((clock.now() - since) / 1_000)} s have passed. ${member.leaderless().message}`)
+        `${Math.round((clock.now() - since) / 1_000)} s have passed${this.#stalls.describe(since)}. ${member.leaderless().message}`)
       if (state === 'later') timer = deadlines.add(OUTAGE_NOTICE_MS, warn)
       // The command line prints these events in place of the warning. For a member, it names the missing voters by itself.
       if (state === 'reported' && member.isGuest) formation.report('waiting', member.leaderless().message)
     }
-    let timer = deadlines.add(OUTAGE_NOTICE_MS, warn)
-    this.#stops.add(this.#outage = () => { timer.cancel() })
+    let timer = deadlines.add(this.#stalls.patienceMs(since), warn)
+    this.#stops.add(this.#outage = () => {
+      timer.cancel()
+      this.#stalls.add(since, clock.now())
+    })
   }
 
   #onConfiguration (index: number): void {
