@@ -1,11 +1,12 @@
 import { byteStream } from '@libp2p/utils'
+import { raceSignal } from 'race-signal'
 import { backoffMs } from '../base/async/backoff.js'
-import { limited, LinkedSignal, pause } from '../base/async/signals.js'
+import { limited, pause, untilSettled } from '../base/async/signals.js'
 import { asError, ClosedError } from '../errors.js'
-import { bytesReceived } from '../libp2p/bytes-received.js'
 import { COMMAND_PROTOCOL, unhandle } from '../wire/index.js'
-import { probe } from './peers/probe.js'
+import { recordOf } from './peers/connection-record.js'
 import { servesProgram } from './peers/program-streams.js'
+import type { ConnectionRecord } from './peers/connection-record.js'
 import type { RaftComponents } from './peers/raft-components.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Connection, Logger, PeerId, Stream } from '@libp2p/interface'
@@ -25,9 +26,10 @@ const ASK_AGAIN = { minMs: 30_000, maxMs: 10 * 60_000 }
 const ANSWER_MS = 5_000
 /** Time between two checks whether new streams have agreed on their protocols, in ms. */
 const NEGOTIATION_MS = 50
-/** Number of looks without received data after which a connection is probed, and after which it is closed. libp2p pings every 10 s. */
-const PROBE_LOOKS = 3
-const SILENT_LOOKS = 9
+/** Time without received data after which a connection is probed, in ms. libp2p pings every 10 s. */
+const PROBE_MS = 1.5 * LOOK_MS
+/** Time without a response to that probe after which the connection is closed, in ms. */
+const SILENT_MS = 6.5 * LOOK_MS
 /** Time without received data after which a connection must answer a probe before it gets a request, in ms: three looks and a bit. */
 const DOUBTED_MS = 35_000
 /** Time for that probe, in ms. */
@@ -48,10 +50,8 @@ export interface IdleConnectionsInit {
 interface Use {
   usedAt: number
   requests: number
-  bytes: number | undefined
-  silentLooks: number
-  /** Time of day after which data has certainly arrived. The monotonic clock may stand still while the machine sleeps. */
-  heardAfter: number
+  /** Time of day at which requests have last waited for a probe. */
+  checkedAt: number
   /** The probe that requests wait for. */
   check?: Promise<void> | undefined
   refusals: number
@@ -73,8 +73,6 @@ export class IdleConnections {
   readonly #uses = new WeakMap<Connection, Use>()
   readonly #stopping = new AbortController()
   #timer: Timer | undefined
-  /** Time of day of the last look. */
-  #lookedAt = -Infinity
   #restore: (() => void) | undefined
 
   constructor (private readonly init: IdleConnectionsInit) {}
@@ -116,7 +114,8 @@ export class IdleConnections {
     let checks: Array<Promise<void>> | undefined
     for (const connection of connectionManager.getConnections(peer)) {
       const use = this.#useOf(connection)
-      if (clock.wall() - use.heardAfter < DOUBTED_MS || bytesReceived(connection) === undefined) continue
+      const { heardAfter, hasSocket } = recordOf(connection, clock)
+      if (clock.wall() - Math.max(heardAfter, use.checkedAt) < DOUBTED_MS || !hasSocket) continue
       use.check ??= this.#check(connection, use).finally(() => { use.check = undefined })
       checks = [...checks ?? [], use.check]
     }
@@ -125,20 +124,18 @@ export class IdleConnections {
 
   async #check (connection: Connection, use: Use): Promise<void> {
     const { clock } = this.init
-    using limit = new LinkedSignal([this.#stopping.signal])
-    limit.limit(clock, CHECK_MS, () => new Error('the probe has got no answer'))
+    let hasAnswered = false
+    const probing = recordOf(connection, clock).probe().then(result => { hasAnswered = result })
+    await untilSettled(clock, CHECK_MS, raceSignal(probing, this.#stopping.signal))
     // The program's own streams must survive a peer that is only slow.
-    if (await probe(connection, limit.signal) || servesProgram(connection, clock)) use.heardAfter = clock.wall()
+    if (hasAnswered || servesProgram(connection, clock)) use.checkedAt = clock.wall()
     else connection.abort(new Error('the connection has gone silent'))
   }
 
   #useOf (connection: Connection): Use {
     let use = this.#uses.get(connection)
     if (use !== undefined) return use
-    use = {
-      usedAt: this.init.clock.now(), requests: 0, bytes: undefined, silentLooks: 0, refusals: 0, askAt: 0, releasedUntil: 0, isKept: false,
-      heardAfter: connection.timeline.open
-    }
+    use = { usedAt: this.init.clock.now(), requests: 0, checkedAt: 0, refusals: 0, askAt: 0, releasedUntil: 0, isKept: false }
     this.#uses.set(connection, use)
     return use
   }
@@ -146,19 +143,15 @@ export class IdleConnections {
   #lookLater (): void {
     this.#timer = this.init.clock.setTimer(LOOK_MS, () => {
       for (const connection of this.init.components.connectionManager.getConnections()) this.#look(connection)
-      this.#lookedAt = this.init.clock.wall()
       this.#lookLater()
     })
   }
 
   #look (connection: Connection): void {
     const use = this.#useOf(connection)
-    const bytes = bytesReceived(connection)
-    const hasReceived = bytes !== use.bytes
-    use.bytes = bytes
-    if (hasReceived) use.heardAfter = Math.max(use.heardAfter, this.#lookedAt)
+    const record = recordOf(connection, this.init.clock).update(LOOK_MS)
     if (connection.status !== 'open' || use.isKept) return
-    this.#watchSilence(connection, use, hasReceived)
+    this.#watchSilence(record)
     this.#noteUse(connection, use)
     if (connection.direction !== 'outbound' || this.init.clock.now() < use.askAt || !this.#isIdle(connection)) return
     use.askAt = this.init.clock.now() + backoffMs(use.refusals++, ASK_AGAIN)
@@ -168,14 +161,12 @@ export class IdleConnections {
     })
   }
 
-  /** Counts looks and not time, so that a pause of this process is no silence. Links and the program's streams have their own limits. */
-  #watchSilence (connection: Connection, use: Use, hasReceived: boolean): void {
-    use.silentLooks = !hasReceived && !hasOwnStream(connection) ? use.silentLooks + 1 : 0
-    if (use.silentLooks >= SILENT_LOOKS && !servesProgram(connection, this.init.clock)) {
-      connection.abort(new Error('the connection has gone silent'))
-    } else if (use.silentLooks % PROBE_LOOKS === PROBE_LOOKS - 1) {
-      void probe(connection, this.#stopping.signal).then(hasAnswered => { if (hasAnswered) use.silentLooks = 0 })
-    }
+  /** Links and the program's streams have their own limits. */
+  #watchSilence (record: ConnectionRecord): void {
+    const { connection, quietMs, unansweredMs } = record
+    if (quietMs < PROBE_MS || hasOwnStream(connection)) return
+    if (unansweredMs < SILENT_MS || servesProgram(connection, this.init.clock)) void record.probe()
+    else connection.abort(new Error('the connection has gone silent'))
   }
 
   #noteUse (connection: Connection, use: Use): void {

@@ -1,8 +1,8 @@
+import { raceSignal } from 'race-signal'
 import { nextTurn } from '../../base/async/clock.js'
-import { limited, pause, untilSettled } from '../../base/async/signals.js'
+import { limited, LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
 import { asError } from '../../errors.js'
-import { bytesReceived } from '../../libp2p/bytes-received.js'
-import { probe } from '../peers/probe.js'
+import { recordOf } from '../peers/connection-record.js'
 import { servesProgram } from '../peers/program-streams.js'
 import { isDirect, newestDirect } from './circuit.js'
 import type { RelayContext } from './relay-context.js'
@@ -87,13 +87,12 @@ export class ConnectionWatch {
   async #watchUntilClosed (connection: Connection): Promise<void> {
     const { clock, signal } = this.context
     const peer = connection.remotePeer.toString()
-    for (let quietLooks = 0; connection.status === 'open';) {
-      const before = bytesReceived(connection)
-      await pause(clock, (this.#quietMs.get(peer) ?? PROBE_MS) / LOOKS, signal)
-      quietLooks = bytesReceived(connection) === before ? quietLooks + 1 : 0
-      if (quietLooks < LOOKS) continue
-      quietLooks = 0
-      await this.check(connection)
+    const record = recordOf(connection, clock)
+    while (connection.status === 'open') {
+      const lookMs = Math.ceil((this.#quietMs.get(peer) ?? PROBE_MS) / LOOKS)
+      await pause(clock, lookMs, signal)
+      // Rounded, because a timer may fire a little early.
+      if (Math.round(record.update(lookMs).quietMs / lookMs) >= LOOKS) await this.check(connection)
     }
     this.#watched.delete(connection)
   }
@@ -101,24 +100,26 @@ export class ConnectionWatch {
   async #check (connection: Connection): Promise<void> {
     const { clock, log, signal } = this.context
     if (connection.status !== 'open') return
-    const before = bytesReceived(connection)
+    const record = recordOf(connection, clock)
+    const isSilent = record.silenceFromNow()
     const responded = new AbortController()
-    const probing = probe(connection, signal).then(() => { responded.abort() })
+    const probing = record.probe().then(() => { responded.abort() })
     // On a slow network, the probe may wait behind megabytes. Any data from the peer is as good as the response.
     const staysSilent = async (): Promise<boolean> => {
-      await untilSettled(clock, PROBE_MS, probing)
+      await untilSettled(clock, PROBE_MS, raceSignal(probing, signal))
       // After a pause of this process, timers fire before the sockets are read.
       await nextTurn(clock)
       signal.throwIfAborted()
-      return !responded.signal.aborted && bytesReceived(connection) === before && connection.status === 'open'
+      return !responded.signal.aborted && isSilent()
     }
+    using ended = new LinkedSignal([responded.signal, signal])
     let second: Second | undefined
     for (let round = 0; round < ROUNDS && second === undefined; round++) {
       if (!await staysSilent()) return
       this.#silent.add(connection)
       this.onChange()
       this.onSilent(connection.remotePeer)
-      second = await this.#secondConnection(connection, responded.signal)
+      second = await this.#secondConnection(connection, ended.signal)
     }
     if (await staysSilent()) {
       log('the connection to %p has gone silent, and is closed', connection.remotePeer)
@@ -136,8 +137,8 @@ export class ConnectionWatch {
     try {
       return await limited(clock, DIAL_MS, signal, async limit => {
         if (newer !== undefined) {
-          await probe(newer, limit)
-          return limit.aborted || newer.status !== 'open' ? undefined : { connection: newer, isDialed: false }
+          await raceSignal(recordOf(newer, clock).probe(), limit)
+          return newer.status !== 'open' ? undefined : { connection: newer, isDialed: false }
         }
         const target = silent.direction === 'outbound' ? silent.remoteAddr : silent.remotePeer
         return { connection: await connectionManager.openConnection(target, { force: true, signal: limit }), isDialed: true }

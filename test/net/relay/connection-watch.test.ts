@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest'
+import { UnsupportedProtocolError } from '@libp2p/interface'
 import { defaultLogger } from '@libp2p/logger'
 import { TypedEventEmitter } from 'main-event'
 import { raceSignal } from 'race-signal'
+import { pause as sleep } from '../../../src/base/async/signals.js'
 import { ConnectionWatch } from '../../../src/net/relay/connection-watch.js'
 import { newPeer } from '../support/dial-world.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
@@ -19,10 +21,11 @@ function watchedPeer (quietMs = QUIET_MS) {
   const connect = () => {
     const connection = {
       remotePeer: peer, direct: true, direction: 'outbound', status: 'open', isSilent: false, probes: 0, maConn: { socket: { bytesRead: 0 } },
+      timeline: { open: clock.wall() },
       newStream: async () => {
         connection.probes++
         await (connection.isSilent ? new Promise(() => {}) : running)
-        throw new Error('unsupported protocol')
+        throw new UnsupportedProtocolError()
       },
       abort: () => {
         connection.status = 'aborted'
@@ -36,6 +39,8 @@ function watchedPeer (quietMs = QUIET_MS) {
     getConnections: () => connections.filter(({ status }) => status === 'open'),
     openConnection: async (_: unknown, { signal }: { signal: AbortSignal }) => {
       await raceSignal(running, signal)
+      // The handshake takes longer than a probe.
+      await sleep(clock, 1, signal)
       const detail = connect()
       connections.push(detail)
       events.safeDispatchEvent('connection:open', { detail })
