@@ -1,6 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { Namespace } from '../faults/namespace.js'
 import { enterScript } from '../faults/namespace-network.js'
 import { absent } from '../faults/probe.js'
@@ -76,10 +77,11 @@ export class RoutedNetwork implements AsyncDisposable {
     return await this.home(name, { forward: port, subnet: `10.0.${this.#machines.size}` })
   }
 
-  /** Carries a machine to another home. Its connections go silent, and nobody is notified. */
-  async move (host: Host, options: HomeOptions = {}): Promise<void> {
+  /** Carries a machine to another home. Its connections go silent, and nobody is notified. `gapMs`: its time without a link. */
+  async move (host: Host, { gapMs = 0, ...options }: HomeOptions & { readonly gapMs?: number } = {}): Promise<void> {
     const machine = this.#machines.get(host) as Namespace
     await machine.run(['ip', 'link', 'delete', 'eth0'])
+    await pause(gapMs)
     host.publicAddress = await this.#addRouter(machine, options)
   }
 

@@ -5,6 +5,7 @@ import { isBytes } from '../base/realms.js'
 import { hasFields } from './known-object.js'
 import { countRead } from './read-turns.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
+import { signListeners } from './signs-of-life.js'
 import { onEncrypted } from './spent-frames.js'
 import type { MessageStream } from './shortcuts.js'
 import type { Uint8ArrayList } from 'uint8arraylist'
@@ -94,7 +95,7 @@ function hasSocket (connection: object): connection is { readonly socket: Socket
 
 /** A socket reads into a new buffer each time. Other transports may still use theirs. */
 function isOnlyReaderOfSocket (connection: object): boolean {
-  return hasSocket(connection) && connection.socket.listenerCount('data') === 1
+  return hasSocket(connection) && connection.socket.listenerCount('data') === 1 + signListeners(connection.socket)
 }
 
 /** Decrypts what a connection receives. Incomplete messages stay in noise's own decoder, because noise may get the next data itself. */

@@ -12,6 +12,19 @@ import type { KeyRing } from '../crypto/index.js'
 import type { CommandConnection, CommandConnections, RequestBody, Response } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
+/** The knowledge that a node has about the connections below its command streams. */
+export interface PeerSockets {
+  /** See `IdleConnections.checkSilent`. */
+  readonly checkSilent?: (peer: PeerId) => Promise<unknown> | undefined
+  /** Returns the bytes that the sockets to a peer have received. They show life while large requests are ahead of a probe. */
+  readonly received?: (peer: PeerId) => number
+  /** See `Redials.watch`. */
+  readonly onWait?: (peer: PeerId, intervalMs: number) => void
+}
+
+/** Time by which the timeout of a download grows at once, in ms. */
+const EXTENSION_MS = 250
+
 /** Sends requests to peers over the node's command streams, each with a timeout. */
 export class CommandStreams implements CommandPort {
   readonly watch: PeerWatch
@@ -23,15 +36,14 @@ export class CommandStreams implements CommandPort {
     private readonly serve: (body: RequestBody) => Promise<Omit<Response, 'id'>>,
     /** Returns the keys of a namespace that this node hosts. */
     private readonly hostedKeys: (namespace: string) => KeyRing | undefined = () => undefined,
-    /** See `IdleConnections.checkSilent`. */
-    private readonly checkSilent: (peer: PeerId) => Promise<unknown> | undefined = () => undefined,
-    /** Returns the bytes that the sockets to a peer have received. They show life while large requests are ahead of a probe. */
-    socketBytes: (peer: PeerId) => number = () => 0
+    private readonly sockets: PeerSockets = {}
   ) {
     const { clock } = deadlines
+    const { received: socketBytes = () => 0, onWait } = sockets
     this.#windows = new WriteWindows(deadlines)
     this.watch = new PeerWatch({
       clock,
+      onLook: onWait,
       // This node is never silent to itself.
       received: peer => peer.equals(self) ? clock.now() : socketBytes(peer) + (connections.opened(peer.toString())?.bytesReceived ?? 0),
       probe: peer => { this.#request(peer, PROBE, { timeoutMs: PROBE.timeoutMs }).catch(() => { /* The bytes of a refusal count too. */ }) }
@@ -45,7 +57,10 @@ export class CommandStreams implements CommandPort {
     const endsAt = clock.now() + options.timeoutMs
     const target = `${body.namespace} at peer ${peer.toString()}`
     const write = { target, bytes, roundTripMs: this.roundTripMs(peer), waitMs: options.timeoutMs * QUEUED_PART, signal: options.signal }
+    const stream = this.connections.opened(peer.toString())
     return this.#windows.run(write, async () => {
+      // Earlier writes were lost with that stream, and this one would pass them on a new one.
+      if (stream?.open === false) throw new RequestLostError(`the command stream to ${peer.toString()} ended before the request`, false)
       const timeoutMs = endsAt - clock.now()
       return await this.#request(peer, { ...body, timeoutMs: peerTimeout(timeoutMs) }, { ...options, timeoutMs })
     })
@@ -54,16 +69,34 @@ export class CommandStreams implements CommandPort {
   roundTripMs (peer: PeerId): number { return this.connections.opened(peer.toString())?.roundTripMs ?? 0 }
 
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
-    const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
+    const { timeoutMs, connectMs = timeoutMs, downloadMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
     const key = peer.toString()
     if (key === this.self.toString()) return await (signal === undefined ? this.#serveSelf(body) : this.#serveSelfUntil(body, signal))
-    const checking = this.checkSilent(peer)
+    const checking = this.sockets.checkSilent?.(peer)
     // Hot path: with an open stream, there is no need for a signal.
     const connection = checking === undefined ? this.connections.opened(key) : undefined
-    const sent = connection?.request(body, { signal, keys, timeout: { deadlines: this.deadlines, ms: timeoutMs } })
-    const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }, checking))
+    const deadlines = downloadMs > timeoutMs ? this.#whileSending(peer, downloadMs) : this.deadlines
+    const sent = connection?.request(body, { signal, keys, timeout: { deadlines, ms: timeoutMs } })
+    const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }, deadlines, checking))
     if (body.propose !== undefined) onAnswered(body.propose.command, response)
     return response
+  }
+
+  /** Returns deadlines that wait while the peer keeps sending, for at most `longestMs`. A new attempt would begin the download again. */
+  #whileSending (peer: PeerId, longestMs: number): Pick<Deadlines, 'add'> {
+    const { deadlines, watch } = this
+    const endsAt = deadlines.clock.now() + longestMs
+    return {
+      add: (ms, fire) => {
+        const onDue = (): void => {
+          const leftMs = endsAt - deadlines.clock.now()
+          if (leftMs > 0 && watch.isSending(peer)) timer = deadlines.add(Math.min(leftMs, EXTENSION_MS), onDue)
+          else fire()
+        }
+        let timer = deadlines.add(ms, onDue)
+        return { cancel: () => { timer.cancel() } }
+      }
+    }
   }
 
   /** Without encryption, because the request does not leave the process. */
@@ -89,16 +122,17 @@ export class CommandStreams implements CommandPort {
   }
 
   async #connectAndSend (
-    peer: string, body: RequestBody, options: SendOptions & { connectMs: number }, checking: Promise<unknown> | undefined
+    peer: string, body: RequestBody, options: SendOptions & { connectMs: number }, deadlines: Pick<Deadlines, 'add'>,
+    checking: Promise<unknown> | undefined
   ): Promise<Response> {
     const { timeoutMs, connectMs, signal, keys } = options
-    const limit = this.deadlines.signal(timeoutMs)
-    using both = new LinkedSignal(signal === undefined ? [limit] : [limit, signal])
-    const connection = await this.#connect(peer, both.signal, connectMs, checking)
-    return await connection.request(body, { signal: both.signal, keys })
+    const { clock } = this.deadlines
+    const endsAt = clock.now() + timeoutMs
+    const connection = await this.#connect(peer, Math.min(connectMs, timeoutMs), signal, checking)
+    return await connection.request(body, { signal, keys, timeout: { deadlines, ms: endsAt - clock.now() } })
   }
 
-  async #connect (peer: string, signal: AbortSignal, connectMs: number, checking?: Promise<unknown>): Promise<CommandConnection> {
+  async #connect (peer: string, connectMs: number, signal?: AbortSignal, checking?: Promise<unknown>): Promise<CommandConnection> {
     using connecting = new LinkedSignal([signal, this.deadlines.signal(connectMs)])
     try {
       if (checking !== undefined) await raceSignal(checking, connecting.signal)

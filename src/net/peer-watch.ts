@@ -1,3 +1,4 @@
+import { SEGMENT_BYTES } from '../libp2p/signs-of-life.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { PeerWatching } from '../protocol/requests.js'
 import type { PeerId } from '@libp2p/interface'
@@ -17,6 +18,8 @@ export interface PeerWatchInit {
   readonly received: (peer: PeerId) => number
   /** Makes a peer that works send some bytes. */
   readonly probe: (peer: PeerId) => void
+  /** Called at each look at a peer that a caller waits for, or has lately asked about. */
+  readonly onLook?: ((peer: PeerId, intervalMs: number) => void) | undefined
 }
 
 /** It is emptied when it ends, because old tables of a Set would keep its request in memory. */
@@ -29,6 +32,8 @@ interface Watched {
   quietMs: number
   probeAfterMs: number
   unusedMs: number
+  /** Time since the last look that has found a part of a long message. */
+  downloadAgoMs: number
 }
 
 /**
@@ -47,6 +52,11 @@ export class PeerWatch implements PeerWatching {
     if (watched === undefined) return false
     watched.unusedMs = 0
     return watched.quietMs >= PROBE.firstMs + Math.max(ANSWER.leastMs, electionMs * ANSWER.part)
+  }
+
+  /** Returns whether a watched peer is sending more than a few short messages. A response may be among that data, or wait behind it. */
+  isSending (peer: PeerId): boolean {
+    return (this.#watched.get(peer.toString())?.downloadAgoMs ?? Infinity) < PROBE.firstMs + ANSWER.leastMs
   }
 
   during<T> (peer: PeerId, response: Promise<T>, whyLeave: () => Error | undefined): Promise<T> {
@@ -80,7 +90,8 @@ export class PeerWatch implements PeerWatching {
   #watch (peer: PeerId): Watched {
     let watched = this.#watched.get(peer.toString())
     if (watched === undefined) {
-      watched = { peer, waits: new Set(), received: this.init.received(peer), quietMs: 0, probeAfterMs: PROBE.firstMs, unusedMs: 0 }
+      const received = this.init.received(peer)
+      watched = { peer, waits: new Set(), received, quietMs: 0, probeAfterMs: PROBE.firstMs, unusedMs: 0, downloadAgoMs: Infinity }
       this.#watched.set(peer.toString(), watched)
       this.#lookLater()
     }
@@ -102,9 +113,11 @@ export class PeerWatch implements PeerWatching {
     const received = this.init.received(peer)
     // The number falls when a connection closes.
     const isHeard = received > watched.received
+    watched.downloadAgoMs = received - watched.received >= SEGMENT_BYTES ? 0 : watched.downloadAgoMs + LOOK_MS
     watched.received = received
     watched.quietMs = isHeard ? 0 : watched.quietMs + LOOK_MS
     watched.unusedMs += LOOK_MS
+    this.init.onLook?.(peer, LOOK_MS)
     if (waits.size === 0 && (isHeard || watched.unusedMs > UNUSED_MS)) this.#watched.delete(peer.toString())
     else if (isHeard) watched.probeAfterMs = PROBE.firstMs
     else if (watched.quietMs >= watched.probeAfterMs) {

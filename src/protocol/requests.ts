@@ -40,6 +40,8 @@ export interface SendOptions {
    * Default: `timeoutMs`.
    */
   readonly connectMs?: number
+  /** The timeout grows up to this time in ms, while the peer is watched and keeps sending data. Default: `timeoutMs`. */
+  readonly downloadMs?: number | undefined
   readonly signal?: AbortSignal
   readonly keys?: KeyRing
 }

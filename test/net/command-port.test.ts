@@ -8,6 +8,7 @@ import { CommandStreams } from '../../src/net/command-port.js'
 import { CommandConnection } from '../../src/wire/command/command-connection.js'
 import { freeWhenWritten, RequestLostError } from '../../src/wire/index.js'
 import { ManualClock } from '../node/support/manual-clock.js'
+import type { RequestLimits } from '../../src/wire/command/command-connection.js'
 import type { FrameSource } from '../../src/wire/stream/framed-stream.js'
 import type { CommandConnections, RequestBody, Response } from '../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -104,6 +105,29 @@ describe('CommandStreams', () => {
     await clock.advance(200)
     expect(await all).toMatchObject([{ value: answer }, { reason: { name: 'BusyError' } }, { reason: { sent: false } }, { value: answer }])
     expect(connection.request).toHaveBeenCalledTimes(2)
+  })
+
+  it('does not send a waiting write on a new stream, where it would pass the writes that the old one has lost', async () => {
+    const { clock, streams, connection, opened } = setup()
+    const stream = opened.connection = Object.assign(connection, { open: true })
+    const all = Promise.allSettled([8 << 20, 1 << 20].map(async size => await streams.request(other, write(size), { timeoutMs: 1_000 })))
+    await clock.advance(10)
+    stream.open = false
+    await clock.advance(200)
+    expect(await all).toMatchObject([{ value: answer }, { reason: { name: 'RequestLostError', sent: false } }])
+  })
+
+  it.each([[2_000, 5_000], [1, 1_000]])('with %i bytes of the peer in each 100 ms, waits %i ms for a download', async (bytes, expectedMs) => {
+    const { clock, streams, opened } = setup()
+    let endedAt = Infinity
+    const connection = opened.connection = {
+      bytesReceived: 0,
+      request: async (_: RequestBody, { timeout }: RequestLimits) => await new Promise(resolve => timeout?.deadlines.add(timeout.ms, () => { resolve(answer) }))
+    }
+    const before = clock.now()
+    void streams.watch.during(other, streams.request(other, body, { timeoutMs: 1_000, downloadMs: 5_000 }), () => undefined).then(() => { endedAt = clock.now() })
+    for (let i = 0; i < 60; i++, connection.bytesReceived += bytes) await clock.advance(100)
+    expect(Math.round((endedAt - before) / 1_000) * 1_000).toBe(expectedMs)
   })
 
   it('opens a stream once, and uses it again', async () => {

@@ -10,12 +10,16 @@ import { PeerDialer } from '../../net/peers/peer-dialer.js'
 import { bytesReceived } from '../../libp2p/bytes-received.js'
 import { findKads } from '../../libp2p/kad.js'
 import { guardAverages } from '../../libp2p/moving-average.js'
+import { sendSignsOfLife } from '../../libp2p/signs-of-life.js'
 import { MeshArrival } from '../../net/dht/mesh-arrival.js'
 import { DhtPeers } from '../../net/dht/dht-peers.js'
 import { isPublicDht, meshDht } from '../../net/dht/dht-protocol.js'
 import { DhtRouting } from '../../net/dht/dht-routing.js'
 import { IdleConnections } from '../../net/idle-connections.js'
 import { CommandStreams } from '../../net/command-port.js'
+import { redialsOf } from '../../net/libp2p-redials.js'
+import type { ConnectionRecord } from '../../net/peers/connection-record.js'
+import type { Redials } from '../../net/redials.js'
 import type { NodeNetwork } from './assemble-node.js'
 import type { Stops } from '../context/stops.js'
 import type { OwnDht } from '../../net/dht/own-dht.js'
@@ -64,6 +68,7 @@ export class Libp2pNetwork implements NodeNetwork {
   readonly #dhtPeers: DhtPeers | undefined
   readonly #arrival: MeshArrival | undefined
   readonly #connections: CommandConnections
+  readonly #redials: Redials<ConnectionRecord>
 
   constructor (private readonly init: Libp2pNetworkInit) {
     const { components, clock, random, deadlines, scheduler, limits, keys, serve, namespaces } = init
@@ -86,9 +91,12 @@ export class Libp2pNetwork implements NodeNetwork {
     }
     const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
     const self = { peer: peerId.toString() }
-    const port = this.port = new CommandStreams(
-      connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, peer => this.idle?.checkSilent(peer),
-      peer => components.connectionManager.getConnections(peer).reduce((sum, connection) => sum + (bytesReceived(connection) ?? 0), 0))
+    const redials = this.#redials = redialsOf({ dialer, streams: connections, clock, log })
+    const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, {
+      checkSilent: peer => this.idle?.checkSilent(peer),
+      received: peer => dialer.getConnections(peer).reduce((sum, connection) => sum + (bytesReceived(connection) ?? 0), 0),
+      onWait: (peer, intervalMs) => { redials.watch(peer, intervalMs) }
+    })
     const addresses = this.addresses = new AddressKeeper(components, clock, log)
     const bootstrapPeers = (): string[] => init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? []
     this.introductions = dialer.introducer = new Introductions({
@@ -116,6 +124,7 @@ export class Libp2pNetwork implements NodeNetwork {
     const { idle, init: { ownDht } } = this
     const [peers, arrival] = [this.#dhtPeers, this.#arrival]
     stops.add(watchProgramStreams(this.init.components.registrar, this.init.clock))
+    stops.add(sendSignsOfLife(this.init.components, this.init.clock))
     for (const part of [this.addresses, this.directPaths, this.introductions, this.routing, peers]) stops.of(part)?.start()
     await stops.of(idle)?.start()
     if (ownDht === undefined || idle === undefined || peers === undefined || arrival === undefined) return
@@ -164,6 +173,7 @@ export class Libp2pNetwork implements NodeNetwork {
 
   async closeRequests (): Promise<void> {
     this.port.watch.stop()
+    this.#redials.stop()
     await this.server.close()
     await this.#connections.close()
   }

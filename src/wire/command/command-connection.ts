@@ -41,7 +41,7 @@ export interface RequestLimits {
   readonly signal?: AbortSignal | undefined
   readonly keys?: KeyRing | undefined
   /** Ends the request as an aborted signal would, and costs less than one. */
-  readonly timeout?: { readonly deadlines: Deadlines, readonly ms: number }
+  readonly timeout?: { readonly deadlines: Pick<Deadlines, 'add'>, readonly ms: number }
 }
 
 interface Pending {
@@ -60,6 +60,9 @@ interface Pending {
 
 /** The requests of a sealed box. The peer may refuse the box as a whole. */
 interface SentBox { readonly name: string, readonly ids: number[], unanswered: number }
+
+/** The first version of the protocol whose nodes send signs of life. */
+const SIGNS_MINOR = 11
 
 /** Size of a cancellation: tag and id. */
 const CANCEL_BYTES = 10
@@ -89,6 +92,7 @@ export class CommandConnection implements AsyncDisposable {
   readonly #inflight: RequestsInFlight
   #lastId = 0
   #helloReceived = false
+  #sendsSigns = false
   #closeReason: Error | undefined
 
   constructor (stream: FrameSource, readonly peer: string, private readonly init: CommandConnectionInit) {
@@ -112,6 +116,8 @@ export class CommandConnection implements AsyncDisposable {
   /** Round trip to the peer in ms, or 0 if it is short or unknown. */
   get roundTripMs (): number { return this.#framed.roundTripMs }
   get bytesReceived (): number { return this.#framed.counts.bytesIn }
+  /** Bytes of the requests in flight, if the peer is too old to send signs of life while they arrive. Otherwise 0. */
+  get unconfirmedBytes (): number { return this.#sendsSigns ? 0 : this.#inflight.bytes }
   get inflight (): number { return this.#pending.size }
   /** Number of requests so far. */
   get requests (): number { return this.#lastId }
@@ -173,6 +179,7 @@ export class CommandConnection implements AsyncDisposable {
     if (!this.#helloReceived) {
       const salt = checkCommandHello(frame)
       this.#helloReceived = true
+      this.#sendsSigns = (frame.hello?.minor ?? 0) >= SIGNS_MINOR
       this.#onHello(salt)
     }
     for (const response of frame.responses) {

@@ -296,6 +296,8 @@ export class LeaderRoute {
   async #ask (peer: PeerId): Promise<PeerId> {
     const { member: { namespace, groupId: clusterId }, node } = this.init
     const timeoutMs = this.#graceMs
+    // If this node's address has changed, only a new connection helps.
+    node.port.watch?.probeSoon(peer)
     const response = await node.port.request(peer, { namespace, clusterId, forwarded: false, timeoutMs, members: {} }, { timeoutMs })
     const list = requireField(response.memberList, 'a list of members', peer)
     if (list.leader === undefined || list.leader === node.self.toString()) throw new NoLeaderError(`${peer.toString()} follows no leader`)
