@@ -94,6 +94,8 @@ export interface ErrorFacts {
   readonly isBlank?: boolean | undefined
   /** Tells the sender of a request how to go on: see `Failure.hint` in command.proto. */
   readonly hint?: string | undefined
+  /** The end of the message of a request that has given up: all but the request and its timeout. */
+  readonly reason?: string | undefined
 }
 
 const FACTS = new WeakMap<Error, ErrorFacts>()
@@ -286,6 +288,9 @@ export function deletedOnWire (message: string): { name: string, message: string
   return { name: UnknownNamespaceError.name, message: DELETED_PREFIX + message }
 }
 
+/** A peer before version 0.7.0 sends the `reason` only in the message. */
+const GAVE_UP = /^[^\n]{1,400}? gave up after \d+ ms(?:, nothing was written)?: (.*)/s
+
 /** Errors that only a restart of the failing process ends. */
 const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name]
 
@@ -296,9 +301,9 @@ const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name
  * the peer's own service: another peer may still serve the request.
  */
 export function errorFromWire (name: string, message: string, leader?: string, facts: ErrorFacts = {}): RaftMeshError {
-  const { missing, isBlank, hint } = facts
+  const { missing, isBlank, hint, reason = GAVE_UP.exec(message)?.[1] } = facts
   const error = errorNamed(name, message, leader)
-  return (missing ?? isBlank ?? hint) === undefined ? error : withFacts(error, { missing, isBlank, hint })
+  return (missing ?? isBlank ?? hint ?? reason) === undefined ? error : withFacts(error, { missing, isBlank, hint, reason })
 }
 
 function errorNamed (name: string, message: string, leader: string | undefined): RaftMeshError {

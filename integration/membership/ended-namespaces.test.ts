@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { ClosedError } from '../../src/errors.js'
-import { MemberOperations } from '../../src/node/member/requests/member-operations.js'
+import { MemberAdmin } from '../../src/node/member/requests/member-admin.js'
 import { programPath } from '../../test/support/program.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
 import type { Cluster, RaftNode, StateMachine } from '../../src/index.js'
@@ -61,7 +61,7 @@ it('a forced leave that a close overtakes fails, and leaves the next handle alon
   await using nodes = await Nodes.create()
   const { second, leader, learner } = await pair(nodes)
   const answer = defer<number>()
-  vi.spyOn(MemberOperations.prototype, 'changeMembers').mockImplementationOnce(async () => await answer.promise)
+  vi.spyOn(MemberAdmin.prototype, 'changeMembers').mockImplementationOnce(async () => await answer.promise)
   const leaving = learner.leave({ force: true })
   await learner.close()
   const again = await second.join(NS, KEYED)

@@ -51,8 +51,11 @@ export interface GroupSafety {
   readonly faults: readonly string[]
   /** True if there are faults, but all voters answer, reach each other and store log entries: some are only short of space. */
   readonly lacksOnlySpace?: boolean | undefined
+  /** Peer ids of the voters whose loss the number includes already. Undefined if a leader before version 0.7.0 has sent it. */
+  readonly uncounted?: readonly string[] | undefined
 }
 
+/** Nodes before version 0.7.0 search these texts to decide whether they may stop. So none of them may change. */
 const REASONS = {
   silent: 'does not answer',
   stopping: 'is stopping',
@@ -85,8 +88,8 @@ export function safetyOf (view: SafetyView): GroupSafety {
   const isShort = (voter: string): boolean => view.nodes.shortages.get(view.nodeOf(voter)) === 'short'
   const short = [...new Set([...view.configuration.voters, ...view.configuration.outgoing])].filter(isShort)
   const kind = storing.faults.length === 0 && short.length > 0 && faults.length === short.length ? { lacksOnlySpace: true } : {}
-  if (roomy.faultTolerance < 0) return { faultTolerance: 0, faults: [...faults, GROWTH_REFUSED], ...kind }
-  return { faultTolerance: Math.min(roomy.faultTolerance, storing.faultTolerance), faults, ...kind }
+  if (roomy.faultTolerance < 0) return { ...storing, faultTolerance: 0, faults: [...faults, GROWTH_REFUSED], ...kind }
+  return { ...storing, faultTolerance: Math.min(roomy.faultTolerance, storing.faultTolerance), faults, ...kind }
 }
 
 /** Returns how safe a group is, if voters with one of the `excluded` shortages do not count. */
@@ -95,6 +98,7 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
   const halves = outgoing.length === 0 ? [voters] : [voters, outgoing]
   const faults: string[] = []
   const working: string[] = []
+  const uncounted: string[] = []
   for (const voter of new Set(halves.flat())) {
     const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
     const seen = absenceOf(voter)
@@ -105,31 +109,38 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
     const machine = absence === 'stopping' ? undefined : machineFault(nodes, voter)
     const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : machine ?? absence ?? draining ?? shortage
     if (fault === undefined) working.push(voter)
-    else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
+    else {
+      uncounted.push(nodeOf(voter))
+      faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
+    }
   }
   const spare = Math.min(...halves.map(half => faultTolerance(half, voter => working.includes(voter))))
   const peers = working.map(nodeOf)
   const paths = nodes.paths.filter(({ ends }) => ends.every(end => peers.includes(end)))
-  if (paths.length === 0) return { faultTolerance: spare, faults }
+  if (paths.length === 0) return { faultTolerance: spare, faults, uncounted }
 
   const mortal = [...new Set([...peers, ...paths.flatMap(relaysOfPath)])]
   const survives = (dead: readonly string[]): boolean => commits(view, halves, working, paths, dead)
   let mayFail = Math.min(spare, -1)
   while (mayFail < spare && everyChoice(mortal, mayFail + 1, survives)) mayFail++
-  if (mayFail < spare) faults.push(...paths.map(path => describePath(path, nodes)))
-  return { faultTolerance: mayFail, faults }
+  if (mayFail < spare) {
+    faults.push(...paths.map(path => describePath(path, nodes)))
+    uncounted.push(...paths.flatMap(({ ends, relay }) => relay === undefined ? ends : []))
+  }
+  return { faultTolerance: mayFail, faults, uncounted }
 }
 
-/**
- * Lowers the fault tolerance by one for each silent peer that `safety` still counts as a working voter.
- * A leader sends no list of failed voters, so this function searches the texts of the faults for the peer id.
- */
+/** Lowers the fault tolerance by one for each silent peer that `safety` still counts as a working voter. */
 export function withSilent (safety: GroupSafety, silent: readonly string[], describe: NodeFacts['describe']): GroupSafety {
-  // A voter still counts as working if it is only short of space, or is reached through a relay.
-  const leftOut = safety.faults.filter(fault => !fault.endsWith(REASONS.short) && !fault.includes(ONLY_THROUGH))
-  const added = silent.filter(peer => !leftOut.some(fault => fault.includes(peer))).map(peer => `node ${describe(peer)} ${REASONS.silent}`)
-  return added.length === 0 ? safety : { faultTolerance: safety.faultTolerance - added.length, faults: [...safety.faults, ...added] }
+  const { faultTolerance: mayFail, faults, uncounted = silent.filter(peer => isNamedByOlderLeader(faults, peer)) } = safety
+  const added = silent.filter(peer => !uncounted.includes(peer))
+  if (added.length === 0) return safety
+  return { faultTolerance: mayFail - added.length, faults: [...faults, ...added.map(peer => `node ${describe(peer)} ${REASONS.silent}`)] }
 }
+
+/** A voter still counts as working if it is only short of space, or is reached through a relay. */
+const isNamedByOlderLeader = (faults: readonly string[], peer: string): boolean =>
+  faults.some(fault => fault.includes(peer) && !fault.endsWith(REASONS.short) && !fault.includes(ONLY_THROUGH))
 
 /** Returns whether the faults name a voter that still runs. Only for the choice of words. */
 export const isShuttingDown = (faults: readonly string[]): boolean => faults.some(fault => fault.endsWith(REASONS.draining))

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { LeaseLostError } from '../errors.js'
 import { backoffMs } from '../base/async/backoff.js'
-import { isTransient } from '../recipes/shared/waiting.js'
+import { isTransient } from '../base/failures.js'
 import { warningLine } from './output.js'
 import type { DataContext } from './command.js'
 

@@ -6,7 +6,7 @@ import type { Clock } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { Witness } from '../lineage/facts.js'
 import type { Evidence } from '../lineage/successor.js'
-import type { Witnesses } from '../protocol/witnesses.js'
+import type { ClaimWitnesses } from '../protocol/witnesses.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** Length of one round of requests, in ms. */
@@ -23,7 +23,7 @@ const WARN_AGAIN_MS = 60_000
 export interface ClaimCheckInit {
   readonly namespace: string
   readonly clock: Clock
-  readonly witnesses: Pick<Witnesses, 'ask'>
+  readonly witnesses: Pick<ClaimWitnesses, 'ask'>
   readonly routing: ClientRouting
   /** Returns more peers that may be in the client's group. */
   readonly known: () => readonly string[]

@@ -1,3 +1,4 @@
+import { reasonOf } from '../base/failures.js'
 import { whenAborted } from '../base/async/signals.js'
 import { backoffMs } from '../base/async/backoff.js'
 import type { Clock, Timer } from '../base/async/clock.js'
@@ -45,7 +46,7 @@ interface PeerRecord {
   /** Whether its group claims to have taken over the client's group. It gets no requests then. */
   claims: boolean
   /** Error message of the last request, if it failed. */
-  problem?: string
+  problem?: { readonly message: string, readonly reason: string }
 }
 
 /** Maximum number of peers named in a report. */
@@ -164,7 +165,7 @@ export class ClientRouting {
     if (record === undefined) return
     this.failed(id, true)
     record.claims = true
-    record.problem = problem
+    record.problem = { message: problem, reason: problem }
   }
 
   claimants (): PeerId[] { return [...this.#records.values()].filter(record => record.claims).map(record => record.id) }
@@ -241,19 +242,20 @@ export class ClientRouting {
     record.restsUntil = this.clock.now() + backoffMs(record.failures, REST)
   }
 
-  /** Remembers the error message of a request to the peer, for {@link report}. */
-  note (id: PeerId, problem: string): void {
+  /** Remembers the error of a request to the peer, for {@link report}. */
+  note (id: PeerId, error: Error): void {
     const record = this.#records.get(id.toString())
-    if (record !== undefined) record.problem = problem
+    if (record !== undefined) record.problem = { message: error.message, reason: reasonOf(error) }
   }
 
-  /** Describes the peers that failed last and their errors, for the error of a request that no peer could serve, and that says `stated`. */
-  report (stated = ''): string {
+  /** Describes the peers that failed last, for the error of a request that no peer could serve. That error names `stated`. */
+  report (stated?: Error): string {
     const failed = [...this.#records.values()].filter(({ problem }) => problem !== undefined)
     const more = failed.length - MAX_REPORTED
-    // Only the end of a long message counts, because its beginning names a request and its duration.
-    const isSame = (why: string): boolean => (failed.length === 1 || why.length > LONG_MESSAGE) && stated.endsWith(why.slice(-LONG_MESSAGE))
-    const lines = failed.slice(0, MAX_REPORTED).map(({ key, problem = '' }) => `peer ${key}: ${isSame(problem) ? 'the same' : problem}`)
+    const lines = failed.slice(0, MAX_REPORTED).map(({ key, problem: { message, reason } = { message: '', reason: '' } }) => {
+      const isSame = (failed.length === 1 || message.length > LONG_MESSAGE) && stated !== undefined && reason === reasonOf(stated)
+      return `peer ${key}: ${isSame ? 'the same' : message}`
+    })
     return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
   }
 

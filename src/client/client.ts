@@ -26,7 +26,7 @@ import { decodePolicy } from '../access/policy.js'
 import { viewPolicy } from '../access/policy-edits.js'
 import { untilDeleted } from '../protocol/deletion.js'
 import { readResult } from '../protocol/kv-results.js'
-import { explainError, explainRefused, explainUnknown, outdatedError } from '../protocol/outdated.js'
+import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
 import { PendingWrite } from '../protocol/pending-write.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
@@ -35,7 +35,7 @@ import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { copyResponseBytes, freeWhenWritten } from '../wire/index.js'
-import { causeIn } from '../protocol/retry.js'
+import { reasonOf } from '../base/failures.js'
 import { checkSignal, warnOfIgnored } from '../base/arguments.js'
 import { printAs } from '../base/print-as.js'
 import type {
@@ -52,7 +52,8 @@ import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js
 import type { MemberChanges } from '../protocol/member-changes.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type { SessionInit } from '../handle/session.js'
-import type { Action, ClientInit, ClientRequestOptions, Read } from './client-requests.js'
+import type { Action, ClientRequestOptions, Read } from './request-types.js'
+import type { ClientInit } from './client-init.js'
 import type { SnapshotReader } from '../backup/backup.js'
 import type { Readiness } from '../formation/index.js'
 import type { PeerInfo, Response, SnapshotPart } from '../wire/index.js'
@@ -160,9 +161,7 @@ export class Client extends AdminHandle implements ClientApi {
     return this.#requests.request(what, { propose }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
       clusterId: options?.clusterId,
-      explain: (error, peer) => needsVersion === undefined
-        ? explainError(error, write, { namespace, peer })
-        : explainUnknown(error, 'needsVersion', { namespace, peer })
+      explain: (error, peer) => explainError(error, write, { namespace, peer }, needsVersion)
     })
   }
 
@@ -399,7 +398,7 @@ export class Client extends AdminHandle implements ClientApi {
         // The last attempts are too short for an answer, so their errors would blame a member that runs, even as a cause.
         const failure = `${namespace} is not ready after ${Math.round(timeoutMs)} ms`
         if (latest !== undefined && clock.now() - latest.at <= READY_MS) throw new UnavailableError(`${failure}: ${latest.missing}`)
-        throw new (error instanceof NoLeaderError ? NoLeaderError : UnavailableError)(`${failure}: ${causeIn(error.message)}`)
+        throw new (error instanceof NoLeaderError ? NoLeaderError : UnavailableError)(`${failure}: ${reasonOf(error)}`)
       }
     }
   }

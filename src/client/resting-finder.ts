@@ -1,4 +1,4 @@
-import type { PeerFinder } from './client-requests.js'
+import type { PeerFinder } from './client-init.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'

@@ -204,7 +204,7 @@ export class Engine implements GroupHost {
       const hosted = new HostedGroup(this, init, identity.clusterId, identity.incarnation)
       await this.#load(hosted, init)
       this.#groups.set(key, hosted)
-      hosted.wake().run(core => { core.callLeader() })
+      hosted.wake().run(core => { core.seekLeader() })
       return hosted
     } finally {
       this.#opening.delete(key)

@@ -3,7 +3,7 @@ import { BusyError, LeaseNotFoundError, NotLeaderError, QuotaExceededError, Sess
 import { decodeKvResult } from '../machine/kv/definitions/kv-result.js'
 import { encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { MAX_SESSION_ANSWERS } from '../machine/kv/commands/kv-types.js'
-import { isTransient } from '../recipes/shared/waiting.js'
+import { isTransient } from '../base/failures.js'
 import type { Failures } from '../base/async/backoff.js'
 import type { Clock } from '../base/async/clock.js'
 import type { RefusalReason } from '../machine/kv/commands/kv-types.js'

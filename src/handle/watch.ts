@@ -1,7 +1,7 @@
 import { retry } from '../base/async/backoff.js'
 import { forCaller } from '../base/caller-stack.js'
 import { CompactedError } from '../errors.js'
-import { isTransient } from '../recipes/shared/waiting.js'
+import { isTransient } from '../base/failures.js'
 import { laterPosition } from '../protocol/queries.js'
 import { PolledEvents } from './polled-events.js'
 import { printAs } from '../base/print-as.js'

@@ -2,7 +2,7 @@ import { MembershipError, messageOf, NamespaceDeletedError, StorePoisonedError }
 import { Backoff } from '../base/async/backoff.js'
 import { Repeater } from '../base/async/repeater.js'
 import { logFailure } from '../base/log.js'
-import { isTransient } from '../recipes/shared/waiting.js'
+import { isTransient } from '../base/failures.js'
 import type { PoolPorts } from './ports.js'
 
 const RETRY = { minMs: 100, maxMs: 5_000 }

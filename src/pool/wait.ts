@@ -1,6 +1,6 @@
 import { UnavailableError } from '../errors.js'
 import { LinkedSignal, pause } from '../base/async/signals.js'
-import { isTransient } from '../recipes/shared/waiting.js'
+import { isTransient } from '../base/failures.js'
 import type { WhenReadyOptions } from '../api/ready-options.js'
 import type { Clock } from '../base/async/clock.js'
 

@@ -18,8 +18,12 @@ export const UNKNOWN_REQUEST = 'The request holds nothing that this version know
 /** The member that has refused a write. */
 export interface Refuser { readonly namespace: string, readonly peer: PeerId | undefined }
 
-/** An older member refuses a command of a newer set as invalid. Returns {@link outdatedError} for that refusal, and else `error`. */
-export function explainError (error: unknown, write: PendingWrite, refuser: Refuser): unknown {
+/**
+ * An older member refuses a command of a newer set as invalid, and one with `needsVersion` as unknown. Returns {@link outdatedError} for
+ * those refusals, and else `error`.
+ */
+export function explainError (error: unknown, write: PendingWrite, refuser: Refuser, needsVersion?: number): unknown {
+  if (needsVersion !== undefined) return explainUnknown(error, 'needsVersion', refuser)
   return error instanceof InvalidArgumentError && !write.isBundle ? asOutdated(error.message, write.commands[0], refuser) ?? error : error
 }
 

@@ -1,19 +1,18 @@
 import {
-  BusyError, ClosedError, InvalidArgumentError, NoLeaderError, NotLeaderError, QuotaExceededError, RaftMeshError, UnavailableError,
-  UnknownOutcomeError
+  InvalidArgumentError, NoLeaderError, NotLeaderError, QuotaExceededError, RaftMeshError, UnavailableError, UnknownOutcomeError
 } from '../errors.js'
 import { bounded, Deadlines } from '../base/async/signals.js'
-import { isTransient } from '../recipes/shared/waiting.js'
+import { holdsWrites, isTransient, reasonOf } from '../base/failures.js'
 import { hasHint, RequestLostError } from '../wire/index.js'
 import { UNKNOWN_REQUEST } from './outdated.js'
-import { causeIn, lostResponse, PeerLeftError } from './retry.js'
+import { lostResponse, PeerLeftError } from './retry.js'
 import { WriteOrder } from './write-order.js'
 import type { OrderedWrite } from './write-order.js'
 import type { Clock } from '../base/async/clock.js'
 import type { WriteId } from '../wire/index.js'
 
 /** Part of its remaining time that a write waits for its turn. The retry loop then decides whether enough time is left. */
-const HELD_PART = 3 / 4
+const TURN_PART = 3 / 4
 
 /** The state that all writes of one client or member share. */
 export class WriteSender {
@@ -71,7 +70,7 @@ export class RepeatedWrite implements OrderedWrite {
       const lacksLeader = failure instanceof NoLeaderError || failure instanceof NotLeaderError || hasHint(failure, 'no-leader')
       return lacksLeader ? new NoLeaderError(message) : new UnavailableError(message)
     }
-    await bounded(new Promise<void>(resolve => { this.wake = resolve }), { deadlines, ms: ms * HELD_PART, signal, late })
+    await bounded(new Promise<void>(resolve => { this.wake = resolve }), { deadlines, ms: ms * TURN_PART, signal, late })
   }
 
   /** Call it right before a copy is sent. Returns the id of that copy. Without one, it is not repeated once it may be done. */
@@ -94,8 +93,7 @@ export class RepeatedWrite implements OrderedWrite {
       return error
     }
     const isIdRefusal = this.needsIndex && refusesId(error)
-    const isAway = isIdRefusal || error instanceof ClosedError || hasHint(error, 'hand-over') ||
-      (isTransient(error) && !(error instanceof BusyError) && !hasHint(error, 'no-result'))
+    const isAway = isIdRefusal || holdsWrites(error)
     this.#returned(isAway ? error as Error : undefined)
     if (!isAway || !(error instanceof RaftMeshError)) return error
     this.#isIdRefused ||= isIdRefusal
@@ -139,10 +137,10 @@ export class RepeatedWrite implements OrderedWrite {
   /** `last`: the error that has ended the repetitions. */
   #unknown (last?: unknown): Error {
     const doubt = this.#doubts[this.#doubts.length - 1]
-    const refusal = !isTransient(last) && last instanceof RaftMeshError ? `. It could not be repeated: ${causeIn(last.message)}` : ''
+    const refusal = !isTransient(last) && last instanceof RaftMeshError ? `. It could not be repeated: ${reasonOf(last)}` : ''
     const isExplained = doubt instanceof UnknownOutcomeError && !hasHint(doubt, 'no-leader')
     if (isExplained) return refusal === '' ? doubt : new UnknownOutcomeError(doubt.message + refusal, { cause: doubt })
-    const why = last instanceof NoLeaderError && !hasHint(doubt, 'no-leader') ? `. ${causeIn(last.message)}` : refusal
+    const why = last instanceof NoLeaderError && !hasHint(doubt, 'no-leader') ? `. ${reasonOf(last)}` : refusal
     return new UnknownOutcomeError(lostResponse(this.what, doubt) + why, { cause: doubt })
   }
 }

@@ -1,10 +1,10 @@
 import { retry } from '../base/async/backoff.js'
 import {
-  BusyError, ClosedError, DiskFullError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError,
-  LeaseNotFoundError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError,
-  UnknownNamespaceError, UnknownOutcomeError
+  BusyError, EncryptionKeyError, factsOf, ForeignClusterError, LeaseNotFoundError, NoLeaderError, NotLeaderError, RaftMeshError,
+  UnavailableError, UnknownOutcomeError, withFacts
 } from '../errors.js'
-import { RequestLostError, UnreachableError } from '../wire/stream/errors.js'
+import { meaningOf, RANK, reasonOf } from '../base/failures.js'
+import { RequestLostError, UnreachableError } from '../base/request-errors.js'
 import type { Clock } from '../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -17,7 +17,7 @@ const TOO_LATE_PART = 1 / 4
  * A write that has waited for this part of its timeout in a queue, and was refused there, is not sent again. Later writes of its handle,
  * such as the release of its lock, have waited behind it and go on now.
  */
-const HELD_PART = 2 / 5
+const QUEUED_TOO_LONG_PART = 2 / 5
 /** Like {@link TOO_LATE_PART} after any other refusal, with an upper limit in ms. */
 const LAST_MOMENT = { part: 1 / 20, maxMs: 500 }
 
@@ -30,8 +30,8 @@ export interface RetryOptions {
   readonly write: boolean
   readonly timeoutMs: number
   readonly signal?: AbortSignal
-  /** Names the peers that failed and their errors, for the error after the timeout. That error already has the message `stated`. */
-  readonly report?: (stated: string) => string
+  /** Names the peers that failed and their errors, for the error after the timeout. That error already names `stated`. */
+  readonly report?: (stated: Error) => string
   /** True: a BusyError is thrown at once, because the caller has another way. */
   readonly failsIfBusy?: boolean
 }
@@ -73,35 +73,17 @@ function retryAfter<T> (firstFailure: unknown, attempt: Attempt<T>, endsAt: numb
       // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
       if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
       if (options.failsIfBusy === true && error instanceof BusyError) throw error
-      if (options.write && error instanceof BusyError && clock.now() - attemptAt >= timeoutMs * HELD_PART) throw error
+      if (options.write && error instanceof BusyError && clock.now() - attemptAt >= timeoutMs * QUEUED_TOO_LONG_PART) throw error
       last = error
-      const rank = rankOf(error, clock.now() >= endsAt)
+      const meaning = meaningOf(error)
+      // An attempt that ended with the timeout may have had only a few ms.
+      const rank = !meaning.isResponse && clock.now() >= endsAt ? RANK.nothing : meaning.rank
       if (best === undefined || rank >= best.rank) best = { error, rank }
     },
     // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
     skipsPause: earlierFailures => earlierFailures < 2 && last instanceof NotLeaderError && last.leader !== undefined,
     deadline: { at: endsAt, error: () => outOfTime(best?.error as RaftMeshError, options) }
   })
-}
-
-/** How much a failed attempt says about the group. After its timeout, a request reports the latest error of the highest rank. */
-export const RANK = {
-  /** No peer was asked, or the timeout cut off the attempt. */
-  nothing: 0,
-  /** The peer is out of reach, is closing, or does not host the namespace. */
-  absent: 1,
-  /** The peer hosts the namespace, with another cluster id or key. */
-  foreign: 2,
-  /** A member of the group has responded, so the group still exists. */
-  member: 3
-} as const
-
-/** Returns the {@link RANK} of an error. `isLate`: the attempt ended with the timeout, and may have had only a few ms. */
-export function rankOf (error: RaftMeshError, isLate = false): number {
-  if (error instanceof NoPeerError) return RANK.nothing
-  if (error instanceof RequestLostError || error instanceof UnreachableError) return isLate ? RANK.nothing : RANK.absent
-  if (error instanceof UnknownNamespaceError || error instanceof ClosedError) return RANK.absent
-  return error instanceof ForeignClusterError || error instanceof EncryptionKeyError ? RANK.foreign : RANK.member
 }
 
 /** Returns the message for an unknown outcome. It includes the reason, because `cause` is lost when a member sends an error to a client. */
@@ -117,11 +99,8 @@ function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions,
   // A caller that aborted gets the reason of its signal, unless the outcome of its write is unknown.
   if (signal?.aborted === true) throw write && error.outcome === 'unknown' ? error : signal.reason
   if (write && error.outcome === 'unknown') throw error
-  if (error instanceof InvalidArgumentError || error instanceof NotAuthorizedError || error instanceof MembershipError) throw error
-  if (error instanceof NamespaceDeletedError || error instanceof LeaseNotFoundError) throw error
-  // Space does not return within a request's timeout.
-  if (write && error instanceof DiskFullError) throw error
-  if (error instanceof HandleClosedError || error instanceof CutOffError || error instanceof NotMemberError) throw error
+  const { repeats } = meaningOf(error)
+  if (repeats === 'none' || (write && repeats === 'reads')) throw error
   return error
 }
 
@@ -139,9 +118,6 @@ export function refusalOf (error: unknown, options: Pick<RetryOptions, 'what' | 
   }
 }
 
-/** No peer is known that may serve the namespace, or all of them failed a moment ago. */
-export class NoPeerError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
-
 /** The caller has stopped waiting for a peer, and goes to another one. The request may still get its `response`. */
 export class PeerLeftError extends RequestLostError {
   static override readonly name: string = 'RequestLostError'
@@ -155,28 +131,20 @@ export class PeerLeftError extends RequestLostError {
   get response (): Promise<unknown> { return this.#response }
 }
 
-/** This member hears no leader. Another member must serve the request, so it must not be repeated here. */
-export class CutOffError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
-
 /** This member has failed before the request came. `cause` is its failure, whose own outcome may be unknown. */
 export class FailedMemberError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
 
-/** This node is not a member now. The other members must serve the request. */
-export class NotMemberError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
-
-/**
- * The caller's own handle is closed. A plain ClosedError comes from a peer that is closing, and another peer can then serve the request.
- */
-export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
-
-/** Returns a message without the request and the timeout that {@link outOfTime} has put before its cause. */
-export const causeIn = (message: string): string => message.replace(/^.{1,400}? gave up after \d+ ms(, nothing was written)?: /, '')
-
 function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: RetryOptions): RaftMeshError {
-  const peers = report?.(last.message) ?? ''
+  const peers = report?.(last) ?? ''
   const outcome = write ? ', nothing was written' : ''
   const tried = peers === '' ? '' : ` (tried ${peers})`
-  const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${causeIn(last.message)}${tried}`
+  const reason = reasonOf(last) + tried
+  // Older nodes search for this wording.
+  const error = endOf(last, `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${reason}`, write)
+  return withFacts(error, { ...factsOf(error), reason })
+}
+
+function endOf (last: RaftMeshError, message: string, write: boolean): RaftMeshError {
   if (last instanceof EncryptionKeyError) return new EncryptionKeyError(message, { cause: last })
   if (last instanceof ForeignClusterError) return new ForeignClusterError(message, { cause: last })
   if (last instanceof NotLeaderError || last instanceof NoLeaderError) return new NoLeaderError(message, { cause: last })

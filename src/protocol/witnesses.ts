@@ -16,7 +16,7 @@ const TIMEOUT_MS = 3_000
 /** Peers of one group that are asked at a time. It is more than a group has voters. */
 const MAX_ASKED = 32
 
-export interface WitnessesInit {
+export interface ClaimWitnessesInit {
   readonly namespace: string
   /** Peer id of this node. `prove` does not ask it as a voter that others have named. */
   readonly self?: string
@@ -27,8 +27,8 @@ export interface WitnessesInit {
 }
 
 /** Asks the peers of a namespace what their groups have committed. */
-export class Witnesses {
-  constructor (private readonly init: WitnessesInit) {}
+export class ClaimWitnesses {
+  constructor (private readonly init: ClaimWitnessesInit) {}
 
   /**
    * Asks `peers`, which are known to be in the group, and then the voters that they name. Returns undefined if their answers prove nothing.

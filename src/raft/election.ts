@@ -28,7 +28,7 @@ export function tickElection (s: RaftState): void {
   if (!s.mayCampaign && s.electionElapsed >= 2 * s.options.electionTicks) {
     // A member that cannot campaign would otherwise report a dead leader forever.
     becomeFollower(s, s.term, undefined)
-    if (s.configuration.learners.includes(s.id)) callLeader(s)
+    if (s.configuration.learners.includes(s.id)) seekLeader(s)
     s.electionElapsed = 0
   }
 }
@@ -39,7 +39,7 @@ export function tickElection (s: RaftState): void {
  * A member does this when it starts, and a learner also when it has missed the leader's `quiesce` message. A voter campaigns in that case,
  * which wakes the group, but a learner would have no leader until the next write.
  */
-export function callLeader (s: RaftState, among: Iterable<MemberId> = votersOf(s.configuration)): void {
+export function seekLeader (s: RaftState, among: Iterable<MemberId> = votersOf(s.configuration)): void {
   for (const to of among) {
     if (to !== s.id) s.send({ type: 'heartbeat-reply', from: s.id, to, term: s.term, read: 0 })
   }

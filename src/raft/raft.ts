@@ -1,6 +1,6 @@
 import { assert, assertIndex, fail } from './assert.js'
 import { membersOf } from './configuration.js'
-import { callLeader, campaign, onPreVote, onPreVoteReply, onVote, onVoteReply, refuseVote, tally, tickElection } from './election.js'
+import { seekLeader, campaign, onPreVote, onPreVoteReply, onVote, onVoteReply, refuseVote, tally, tickElection } from './election.js'
 import { answerStaleLeader, onAppend, onCommit, onEarlierSnapshot, onHeartbeat, onInstallSnapshot } from './follower.js'
 import { MARK } from './mark.js'
 import { afterCommit, changeMembers } from './membership.js'
@@ -282,9 +282,9 @@ export class Raft implements Core {
     this.#settle()
   }
 
-  callLeader (among?: readonly MemberId[]): void {
+  seekLeader (among?: readonly MemberId[]): void {
     // The first term has no leader: the group is founded in it. But a founder or a new member may learn of members from later terms.
-    if (this.#s.term > 1 || among !== undefined) callLeader(this.#s, among)
+    if (this.#s.term > 1 || among !== undefined) seekLeader(this.#s, among)
   }
 
   campaign (pre = true): void {

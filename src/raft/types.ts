@@ -372,7 +372,7 @@ export interface Core {
   /** Like a transfer without a target, for a leader that cannot read replies. The target campaigns even if it may lack entries. */
   abdicate: () => void
   /** Asks the voters, or the members `among`, for the leader. Call it when this member has started. */
-  callLeader: (among?: readonly MemberId[]) => void
+  seekLeader: (among?: readonly MemberId[]) => void
   /**
    * Starts an election now. By default it begins with a pre-vote, which cannot disturb an active leader. With lease reads, nothing happens
    * while a leader is active.

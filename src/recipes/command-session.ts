@@ -6,7 +6,7 @@ import { BusyError, InvalidArgumentError, messageOf, SessionExpiredError, Unknow
 import { checkOptions, checkWait } from '../base/arguments.js'
 import { equalBytes } from '../base/bytes.js'
 import { decodeOnceAnswer, encodeOnce, encodeOpen, encodeOpened, SECRET_BYTES } from '../machine/exactly-once.js'
-import { isTransient } from './shared/waiting.js'
+import { isTransient } from '../base/failures.js'
 import type { Failures } from '../base/async/backoff.js'
 import type { Clock } from '../base/async/clock.js'
 import type { RaftMeshError } from '../errors.js'

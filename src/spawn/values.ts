@@ -6,6 +6,7 @@ import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
 import { copyOf } from '../base/bytes.js'
 import { isBytes, isMap } from '../base/realms.js'
 import * as errors from '../errors.js'
+import * as requestErrors from '../base/request-errors.js'
 import * as retries from '../protocol/retry.js'
 
 /** A value that the structured clone keeps as it is, and that nobody changes any more. It is neither searched nor copied. */
@@ -23,7 +24,7 @@ const MAX_DEPTH = 12
 
 const BUILT_IN = { Error, TypeError, RangeError, SyntaxError, ReferenceError, URIError }
 /** Has the classes that errors keep, by their names. An error of another class gets the nearest one that it extends. */
-const PROTOTYPES = new Map(Object.entries({ ...BUILT_IN, ...errors, ...retries })
+const PROTOTYPES = new Map(Object.entries({ ...BUILT_IN, ...errors, ...requestErrors, ...retries })
   .flatMap(([name, value]) => typeof value === 'function' ? [[name, value.prototype as object] as const] : []))
 const CLASS_NAMES = new Map([...PROTOTYPES].map(([name, prototype]) => [prototype, name]))
 

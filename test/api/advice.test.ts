@@ -5,7 +5,7 @@ import { fitAdvice, REWORDINGS } from '../../src/api/advice.js'
 import { errorLines } from '../../src/cli/output.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
 import { EncryptionKeyError, MembershipError, RemovedError } from '../../src/errors.js'
-import { HandleClosedError } from '../../src/protocol/retry.js'
+import { HandleClosedError } from '../../src/base/request-errors.js'
 import { describeTemporary, errorResponse } from '../../src/gateway/http-errors.js'
 import type { JoinOptions } from '../../src/api/api.js'
 

@@ -72,7 +72,7 @@ describe('the safety of a group', () => {
     [{ silent: ['c'], paths: [{ ends: ['b', 'c'] }] }, 0, ['node c does not answer']]
   ])('names what is missing: %j', (situation, faultTolerance, faults) => {
     const lacksOnlySpace = (faults.length > 0 && faults.every(fault => fault.endsWith('is short of disk space'))) || undefined
-    expect(safety({ ...three, ...situation })).toEqual({ faultTolerance, faults, lacksOnlySpace })
+    expect(safety({ ...three, ...situation })).toEqual({ faultTolerance, faults, lacksOnlySpace, uncounted: expect.any(Array) })
   })
 })
 
@@ -88,6 +88,9 @@ describe('a voter that a probe finds silent', () => {
     ['is not counted twice if it has announced its stop', { stopping: ['B'] }, 1],
     ['is not counted twice if there is no path to it', { paths: [{ ends: ['B', 'C'] }] }, 1]
   ])('%s', (_, situation, faultTolerance) => {
-    expect(withSilent(safety({ ...five, ...situation }), ['B'], String)).toEqual({ faultTolerance, faults: expect.arrayContaining([expect.stringContaining('B')]) })
+    const reported = safety({ ...five, ...situation })
+    expect(withSilent(reported, ['B'], String)).toMatchObject({ faultTolerance, faults: expect.arrayContaining([expect.stringContaining('B')]) })
+    // An older leader sends only texts, and those of a newer one may have any wording.
+    for (const other of [{ uncounted: undefined }, { faults: [] }]) expect(withSilent({ ...reported, ...other }, ['B'], String).faultTolerance).toBe(faultTolerance)
   })
 })

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { LocalNode } from '../../src/cli/local-node.js'
 import { controlPath } from '../../src/node/service/control-address.js'
-import { isTransient } from '../../src/recipes/shared/waiting.js'
+import { isTransient } from '../../src/base/failures.js'
 import { storeDirectory } from '../../src/storage/directory/store-directory.js'
 import type { Socket } from 'node:net'
 

@@ -2,7 +2,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import {
-  BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, StoreCorruptError, StoreIOError, TooLargeError,
+  errorFromWire, BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, StoreCorruptError, StoreIOError, TooLargeError,
   UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../../src/errors.js'
 import { errorText } from '../../src/cli/output.js'
@@ -304,7 +304,7 @@ describe('Client', () => {
 
   it('does not repeat a long reason that several peers have given', async () => {
     const reason = 'start the missing voters. '.repeat(10)
-    const answers = new Map([a, b].map((peer, i) => [peer, [new NoLeaderError(`get gave up after ${i} ms: ${reason}`)]]))
+    const answers = new Map([a, b].map((peer, i) => [peer, [errorFromWire('NoLeaderError', `get gave up after ${i} ms: ${reason}`)]]))
     const { clock, client } = setup(answers, { timeouts: { request: 1_000 } })
     await expect(run(clock, client.get('k'))).rejects.toThrow(/voters\. +\(tried peer \w+: the same; peer \w+: the same\)$/)
   })

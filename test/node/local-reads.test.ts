@@ -6,7 +6,7 @@ import { resolveJoinOptions } from '../../src/api/options.js'
 import { LocalKv } from '../../src/kv-service/local/local-kv.js'
 import { MemberQueries } from '../../src/kv-service/local/member-queries.js'
 import { Cluster } from '../../src/node/member/cluster.js'
-import { CutOffError } from '../../src/protocol/retry.js'
+import { CutOffError } from '../../src/base/request-errors.js'
 import { Consistency } from '../../src/wire/index.js'
 import { systemClock } from '../../src/base/async/clock.js'
 import { ManualClock } from './support/manual-clock.js'
@@ -100,7 +100,7 @@ describe('a stale read', () => {
 
   it('becomes linearizable when a node outside the group sends it to the members', async () => {
     const ask = vi.fn(async () => ({ rows: [], more: false }))
-    const host = { member: { isGuest: true, state: 'removed' }, kv: { checkBuiltIn: () => {} }, guest: { ask }, node: { clock: new ManualClock() }, operations: {}, options: {} }
+    const host = { member: { isGuest: true, state: 'removed' }, kv: { checkBuiltIn: () => {} }, guest: { ask }, node: { clock: new ManualClock() }, writes: {}, options: {} }
     await new Cluster(host as unknown as ClusterHost).scan({ consistency: 'stale' })
     expect(ask).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ consistency: 'linearizable' }), expect.anything())
   })
@@ -113,7 +113,7 @@ describe('a membership that ends', () => {
       member.group = undefined
       return 7
     }
-    const cluster = new Cluster({ member, node: { clock: systemClock }, options: resolveJoinOptions(), operations: { barrier } } as unknown as ClusterHost)
+    const cluster = new Cluster({ member, node: { clock: systemClock }, options: resolveJoinOptions(), reads: { barrier }, writes: {} } as unknown as ClusterHost)
     await expect(cluster.barrier()).rejects.toThrow(UnavailableError)
   })
 

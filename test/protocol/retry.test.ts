@@ -3,7 +3,8 @@ import {
   BusyError, ClosedError, ForeignClusterError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError,
   UnknownNamespaceError, UnknownOutcomeError
 } from '../../src/errors.js'
-import { HandleClosedError, NoPeerError, retryRequest } from '../../src/protocol/retry.js'
+import { retryRequest } from '../../src/protocol/retry.js'
+import { HandleClosedError, NoPeerError } from '../../src/base/request-errors.js'
 import { RequestLostError, UnreachableError } from '../../src/wire/index.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import type { Attempt, RetryOptions } from '../../src/protocol/retry.js'

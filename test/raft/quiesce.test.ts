@@ -231,7 +231,7 @@ describe('a group with a dead member', () => {
     ['its link comes back', group => { group.node('a').raft.reachable('c') }],
     ['its group opens after that', group => {
       group.isolate('c').node('a').raft.reachable('c')
-      group.settle().heal().node('c').raft.callLeader()
+      group.settle().heal().node('c').raft.seekLeader()
     }]
   ])('sleeps on when a member returns that has missed nothing: %s', (_, returns) => {
     const group = asleepWithoutC().heal()
@@ -255,7 +255,7 @@ describe('a group with a dead member', () => {
     const { raft } = group.node('a')
     raft.unreachable('c')
     raft.takeLivenessChange()
-    group.node('c').raft.callLeader()
+    group.node('c').raft.seekLeader()
     group.settle().tick(4)
     expect(raft.takeLivenessChange()).toBe(true)
   })
@@ -304,7 +304,7 @@ describe('a group with a dead member', () => {
     expect(a.raft.canQuiesce()).toBe(true)
     a.raft.quiesce()
     expect(sleeping(group.settle())).toEqual(['a', 'b', 'l'])
-    group.heal().node('c').raft.callLeader()
+    group.heal().node('c').raft.seekLeader()
     expect(sleeping(group.settle())).toEqual(['a', 'b', 'c', 'l'])
   })
 

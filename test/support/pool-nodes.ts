@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createNode } from '../../src/index.js'
-import { isTransient } from '../../src/recipes/shared/waiting.js'
+import { isTransient } from '../../src/base/failures.js'
 import type { Pool, PoolOptions, PoolStatus, RaftNode } from '../../src/index.js'
 
 export const POOL = '/raft/tenants'

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../../src/base/async/deferred.js'
 import { MembershipError, NoLeaderError } from '../../../src/index.js'
-import { MemberOperations } from '../../../src/node/member/requests/member-operations.js'
+import { MemberAdmin } from '../../../src/node/member/requests/member-admin.js'
 import { KINDS } from '../../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from '../../kinds/kinds.js'
 import type { Cluster } from '../../../src/index.js'
@@ -37,7 +37,7 @@ describe('leave', () => {
     expect(wiped.state()).toBe('joining')
 
     // The leader refuses the new incarnation, so only the old one is a member.
-    vi.spyOn(MemberOperations.prototype, 'admit').mockRejectedValue(new MembershipError('not now'))
+    vi.spyOn(MemberAdmin.prototype, 'admit').mockRejectedValue(new MembershipError('not now'))
     await b.join(NS, options)
     await first.set('key', 'value')
     await wiped.leave()
@@ -56,8 +56,8 @@ describe('leave', () => {
       await expect.poll(() => removed.state(), WAIT).toBe('removed')
     }
     const [arrived, delay] = [defer(), defer()]
-    const admit = Reflect.get(MemberOperations.prototype, 'admit')
-    const admitting = vi.spyOn(MemberOperations.prototype, 'admit').mockImplementation(async function (this: MemberOperations, ...args) {
+    const admit = Reflect.get(MemberAdmin.prototype, 'admit')
+    const admitting = vi.spyOn(MemberAdmin.prototype, 'admit').mockImplementation(async function (this: MemberAdmin, ...args) {
       arrived.resolve()
       await delay.promise
       return await admit.apply(this, args)
@@ -77,7 +77,7 @@ describe('leave', () => {
     await using nodes = await Nodes.create()
     const [a, b] = [await nodes.add('createNode', 'a'), await nodes.add('createNode', 'b')]
     const leader = await a.join(NS, FIRST)
-    vi.spyOn(MemberOperations.prototype, 'admit').mockRejectedValue(new MembershipError('not now'))
+    vi.spyOn(MemberAdmin.prototype, 'admit').mockRejectedValue(new MembershipError('not now'))
     const joining = await b.join(NS, LEARNER)
     await whenJoining(joining)
     if (fate === 'is deleted') await leader.destroy()

@@ -378,7 +378,7 @@ export class ActiveGroup {
     if (this.#ended || !this.#members.vouch(named, index)) return
     this.#host.peers.set(this.#owner, this.#members.peers)
     // The greeting of a quiet leader was dropped, and no voter that this member knows may be left to wake the group.
-    this.run(core => { if (core.status().leader === undefined) core.callLeader(named) })
+    this.run(core => { if (core.status().leader === undefined) core.seekLeader(named) })
     this.requestTurn()
   }
 

@@ -1,6 +1,6 @@
 import { byteString } from '../../base/bytes.js'
 import { rethrowFor } from '../../base/caller-stack.js'
-import { isTransient } from '../../recipes/shared/waiting.js'
+import { isTransient } from '../../base/failures.js'
 import { WaitTurns } from '../../recipes/shared/wait-turns.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { ReadOptions, Row } from '../../recipes/key-value.js'

@@ -18,7 +18,7 @@ export function signsOf (host: ClusterHost): unknown[] | undefined {
     host.access.refused, host.peers.otherGroups.list, host.route.servedThrough, host.formation.missingPath, host.kv.scheduler?.jobsAhead,
     membership.health.safety, membership.stranded, membership.joinRefusal, open.isInDoubt, open.snapshotAlarm?.message,
     scrubber.dispute, scrubber.comparedAt, scrubber.digestAlarm?.message, host.options.keys?.current.id,
-    ...Object.values(host.operations.counters), ...backups?.signs ?? []
+    ...Object.values(host.writes.counters), ...backups?.signs ?? []
   ]
 }
 

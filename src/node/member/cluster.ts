@@ -31,7 +31,7 @@ import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { readResult } from '../../protocol/kv-results.js'
 import { queryNames, withoutStaleness } from '../../protocol/queries.js'
 import { quotaStatus } from '../../protocol/quota-results.js'
-import { NotMemberError } from '../../protocol/retry.js'
+import { NotMemberError } from '../../base/request-errors.js'
 import { checkVerify } from '../../protocol/verification.js'
 import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { damageIn } from '../../storage/index.js'
@@ -263,7 +263,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   async latestRevision (options?: AbortOptions): Promise<number> {
     this.host.kv.checkBuiltIn('watch')
     if (this.#isStarting) await this.#whenStarted(options)
-    const { revision } = await this.host.operations.latest(this.#requestOptions(options))
+    const { revision } = await this.host.reads.latest(this.#requestOptions(options))
     if (revision === undefined) throw new UnavailableError(`${this.namespace} is being loaded on this node: try again`)
     return revision
   }
@@ -322,17 +322,17 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   async verify (options?: VerifyOptions): Promise<Verification> {
     const limits = checkVerify(options)
     if (this.#member.isResuming && options?.timeout === undefined) await this.#whenStarted({ signal: limits.signal })
-    if (!this.#member.isForming) return await this.host.operations.verify(limits)
+    if (!this.#member.isForming) return await this.host.admin.verify(limits)
     // Only the caller's own timeout includes the wait for the group.
     const { clock } = this.host.node
     const endsAt = options?.timeout === undefined ? Infinity : clock.now() + limits.timeoutMs
     await this.#member.whenFormed(limits.signal, endsAt - clock.now())
-    return await this.host.operations.verify({ ...limits, timeoutMs: Math.min(limits.timeoutMs, endsAt - clock.now()) })
+    return await this.host.admin.verify({ ...limits, timeoutMs: Math.min(limits.timeoutMs, endsAt - clock.now()) })
   }
 
   async raiseMachineVersion (version: number, options?: AbortOptions): Promise<void> {
     warnOfIgnored(options, 'raiseMachineVersion')
-    const { operations, log, options: { machine, machineVersion: known = 0 } } = this.host
+    const { reads, log, options: { machine, machineVersion: known = 0 } } = this.host
     if (machine === undefined) throw new InvalidArgumentError(`${this.namespace} has the built-in KV, which has no version to raise`)
     if (checkMachineVersion(version, 'version') > known) {
       throw new InvalidArgumentError(`Cannot raise ${this.namespace} to version ${version}: this program knows only version ${known}`)
@@ -341,14 +341,14 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const limits = this.#requestOptions({ signal: options?.signal })
     await raiseMachineVersion(this.host, version, limits)
     // The barrier lets `stats()` show the version. Its error is only logged, because the raise itself has succeeded.
-    await operations.barrier(limits).catch((error: unknown) => { log('this member has not applied the raise yet: %e', error) })
+    await reads.barrier(limits).catch((error: unknown) => { log('this member has not applied the raise yet: %e', error) })
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
     warnOfIgnored(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#isStarting) await this.#whenStarted(options)
-    await this.host.operations.transfer(peer, this.#requestOptions(options))
+    await this.host.admin.transfer(peer, this.#requestOptions(options))
   }
 
   policy (): GroupPolicy {
@@ -359,6 +359,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   /** A field that can change while the group rests also needs a value in {@link signsOf}. */
   stats (): ClusterStats {
     const { member: { group, state }, access, formation, membership, peers, route, node, atRest, setAside } = this.host
+    const availability = { ...availabilityOf(this.host) }
+    delete availability.uncounted
     const stats = group === undefined
       ? emptyStats(this.namespace, state)
       : viewStats(group, {
@@ -366,7 +368,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
         provisional: access.isProvisional,
         otherGroups: peers.otherGroups.list,
         refused: access.refused,
-        ...availabilityOf(this.host),
+        ...availability,
         needsDecision: membership?.stranded,
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
@@ -402,7 +404,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
     const quota = this.localQuota()
     const optional = { ...pendingMerges, ...quota.usage === undefined ? {} : { quota }, ...this.#soundness() }
-    return { ...stats, ...optional, ...this.host.operations.counters, atRest, setAside, servedThrough: route.servedThrough?.toString() }
+    return { ...stats, ...optional, ...this.host.writes.counters, atRest, setAside, servedThrough: route.servedThrough?.toString() }
   }
 
   async dropSetAside (incarnation?: string): Promise<void> {
@@ -454,25 +456,25 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   protected memberChanges (): MemberChanges {
     return memberChanges(async (changes, { signal, ...options }) => {
       if (this.#isStarting) await this.#whenStarted({ signal })
-      await this.host.operations.changeMembers(changes, { ...this.#requestOptions({ signal }), ...options })
+      await this.host.admin.changeMembers(changes, { ...this.#requestOptions({ signal }), ...options })
     })
   }
 
   get #writes (): GatheredWrites {
-    const { operations } = this.host
+    const { writes } = this.host
     return this.#madeWrites ??= new GatheredWrites({
       ...this.#backlogContext,
-      sendWrite: async (_what, bytes, kv, options) => await operations.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
+      sendWrite: async (_what, bytes, kv, options) => await writes.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
     })
   }
 
   get #reads (): GatheredReads {
     return this.#madeReads ??= new GatheredReads(this.#backlogContext, async (query, options) => await this.#ask(query, options),
-      async options => await this.host.operations.barrier(this.#requestOptions(options)))
+      async options => await this.host.reads.barrier(this.#requestOptions(options)))
   }
 
   get #backlogContext (): BacklogContext {
-    const { namespace, host: { member, route, node: { clock, engine, work }, operations: { counters }, options: { requestMs } } } = this
+    const { namespace, host: { member, route, node: { clock, engine, work }, writes: { counters }, options: { requestMs } } } = this
     const whyUnserved = (): string => this.#whyLeaderless()
     const hasLeader = (): boolean => member.leader !== undefined
     // A guest and a member with an intermediary are served by other members, like a client.
@@ -485,7 +487,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   protected async changePolicy (_what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<ChangedPolicy> {
     const expectedIndex = checkExpectedIndex(options)
     if (this.#isStarting) await this.#whenStarted(options)
-    await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
+    await this.host.admin.changePolicy(edit, expectedIndex, this.#requestOptions(options))
     const { access } = this.host
     return { admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) }
   }

@@ -20,7 +20,10 @@ import { foundersWarning } from './membership/founders-warning.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
 import { announceStop, mayMoveVote } from './requests/stopping.js'
-import { MemberOperations } from './requests/member-operations.js'
+import { callLeader as callLeaderWith } from './requests/leader-calls.js'
+import { MemberAdmin } from './requests/member-admin.js'
+import { MemberReads } from './requests/member-reads.js'
+import { MemberWrites } from './requests/member-writes.js'
 import { whyUnserved } from './requests/missing-voters.js'
 import { MemberState } from './member-state.js'
 import { NamespaceFormation } from './membership/namespace-formation.js'
@@ -40,6 +43,10 @@ import { deletedError, untilDeleted } from '../../protocol/deletion.js'
 import { requireField } from '../../protocol/requests.js'
 import { checkNoPoolNames } from '../../pool/destruction.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
+import type { MemberAdminInit } from './requests/member-admin.js'
+import type { MemberReadsInit } from './requests/member-reads.js'
+import type { MemberWritesInit } from './requests/member-writes.js'
+import type { CallLeader } from '../../protocol/leader-call.js'
 import type { Share } from '../../base/async/scheduler.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
@@ -92,7 +99,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   readonly access: Access
   readonly peers: NamespacePeers
   readonly formation: NamespaceFormation
-  readonly operations: MemberOperations
+  readonly callLeader: CallLeader
+  readonly writes: MemberWrites
+  readonly reads: MemberReads
+  readonly admin: MemberAdmin
   readonly kv: LocalKv
   readonly workers: CronWorkerPresence
   readonly snapshots: SnapshotReads
@@ -141,7 +151,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       new MachineCalls(options.machine, clock, trouble => { node.warn(`The state machine of ${namespace} ${trouble}`, 'machine') })
     const route = this.route = new LeaderRoute({
       member, node, options, log,
-      takesIds: () => this.operations.committed !== undefined,
+      takesIds: () => this.writes.committed !== undefined,
       onLost: () => {
         this.kv.wakeWatches()
         member.wake()
@@ -157,14 +167,18 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     })
     this.formation = new NamespaceFormation(this)
     node.health?.noteElectionTimeout(options.timings.electionMs)
-    this.operations = new MemberOperations({
+    const calls: MemberWritesInit & MemberReadsInit & MemberAdminInit = {
       member, node, options, route, access, peers, guest: () => this.guest, revision: () => this.kv.revision, state: () => this.kv.state,
       checkGone: async clusterId => { await this.merger.checkGone(clusterId) },
       openGroup: () => this.openGroup,
       checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
-    })
-    const readIndex: MemberOperations['readIndex'] = (lease, options) => this.operations.readIndex(lease, options)
+    }
+    this.callLeader = (call, limits) => callLeaderWith(calls, call, limits)
+    this.writes = new MemberWrites(calls)
+    this.reads = new MemberReads(calls)
+    this.admin = new MemberAdmin(calls)
+    const readIndex: MemberReads['readIndex'] = (lease, options) => this.reads.readIndex(lease, options)
     const share = node.scheduler.serving(member.namespace)
     this.machineQueries = options.query && new MachineQueries({ member, clock, options, readIndex, share, deadlines: node.deadlines })
     this.kv = new LocalKv({
@@ -186,7 +200,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       publish: async (topic, data) => await this.queries.ask({ type: 'publish', topic, data }, { timeoutMs: options.requestMs })
     })
     this.snapshots = new SnapshotReads({
-      member, clock, operations: this.operations, storage: () => this.#storage, isInDoubt: () => this.openGroup?.isDisputed === true,
+      member, clock, reads: this.reads, storage: () => this.#storage, isInDoubt: () => this.openGroup?.isDisputed === true,
       makeSalvage: group => new Salvage({ member, node, log, peers }, group)
     })
     this.cluster = new Cluster(this)
@@ -230,9 +244,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   get queries (): MemberQueries {
     if (this.#queries !== undefined) return this.#queries
-    const { member, node, options, access, kv, machineQueries, workers, operations: { callLeader, checkFollowing: checkRoute } } = this
+    const { member, node, options, access, kv, machineQueries, workers, callLeader, reads: { checkFollowing: checkRoute } } = this
     // A follower whose disk takes no entries sees no changes, so its waiting watches must go to the leader.
-    const moveWatches = (): void => { if (this.operations.diskFault !== undefined) kv.wakeWatches() }
+    const moveWatches = (): void => { if (this.reads.diskFault !== undefined) kv.wakeWatches() }
     if (!member.isStopping) node.health?.watch(this.#onNodeFacts = moveWatches)
     const share = node.scheduler.serving(this.namespace)
     return this.#queries = new MemberQueries({ member, node, share, options, access, kv, machineQueries, workers, callLeader, checkRoute })
@@ -612,7 +626,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** Deletes the namespace. Resolves once this member is closed, and has the marker in the place of its data. */
   async destroy (options: RequestOptions): Promise<void> {
-    const request = async (timeoutMs: number): Promise<void> => { await this.operations.destroy({ ...options, timeoutMs }) }
+    const request = async (timeoutMs: number): Promise<void> => { await this.admin.destroy({ ...options, timeoutMs }) }
     await untilDeleted(request, this.node.clock, options.timeoutMs)
     this.onDeleted()
     await this.close()

@@ -4,8 +4,7 @@ import { KvMachine, MachineAdapter } from '../../machine/index.js'
 import { isUpkeep } from '../../machine/kv/definitions/kv-command.js'
 import { closesLog, isDeleted } from '../../access/policy.js'
 import { isMember, peerPart, viewMembers } from '../../protocol/group-view.js'
-import { requireField } from '../../protocol/requests.js'
-import { incarnationOf, peerIdOf } from '../../wire/index.js'
+import { incarnationOf } from '../../wire/index.js'
 import { Stops } from '../context/stops.js'
 import { GroupUptime } from '../merge/group-uptime.js'
 import { MachineAlarm } from './damage/machine-alarm.js'
@@ -26,7 +25,7 @@ import { SharedReads } from './requests/shared-reads.js'
 import { SharedEntries } from './requests/shared-writes.js'
 import { scheduleBackups } from './scheduled-backups.js'
 import { readStoredClock, writeStoredClock } from './stored-clock.js'
-import type { ClusterEvents, ClusterStats } from '../../api/api.js'
+import type { ClusterEvents } from '../../api/api.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
 import type { ClockReading } from '../../kv-service/leader/member-clock.js'
@@ -242,14 +241,14 @@ export class OpenGroup {
   get isChangingLeader (): boolean { return this.host.node.clock.now() < (this.#changeEndsAt ?? -Infinity) }
 
   get catchUp (): CatchUpProgress | undefined {
-    const { member, operations } = this.host
+    const { member, reads } = this.host
     // Without a leader or a working disk, nothing moves, and the last progress would be misleading.
-    if (this.#stops.hasEnded || member.leader === undefined || operations.diskFault !== undefined) return undefined
+    if (this.#stops.hasEnded || member.leader === undefined || reads.diskFault !== undefined) return undefined
     return this.#progressWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
   }
 
   get throttle (): Throttle {
-    const { member, node: { clock }, options: { limits, machine }, operations: { counters } } = this.host
+    const { member, node: { clock }, options: { limits, machine }, writes: { counters } } = this.host
     return this.#throttle ??= new Throttle(this.group, {
       clock, counters, kv: machine === undefined, maxBytes: limits.uncommitted, isLeading: () => member.leading && this.#isCurrent
     })
@@ -326,19 +325,19 @@ export class OpenGroup {
   }
 
   #beginCatchUp (): void {
-    const { group, membership, host: { member, operations, options, log, node: { clock } } } = this
+    const { group, membership, host: { member, reads, options, log, node: { clock } } } = this
     if (options.keepsVotes !== true) {
       this.#readiness = this.#stops.of(new VoterReadiness({
         group, member, clock, log,
         isUnannounced: () => options.role === 'voter' && !membership.hasAskedToJoin,
-        diskFault: () => operations.diskFault,
+        diskFault: () => reads.diskFault,
         progress: () => this.catchUp,
         onDone: () => { this.#endCatchUp() }
       }))
     } else if (isMember(group.status().configuration, group.self)) return
     this.#progressWatch = this.#stops.of(new ProgressWatch({
       group, clock, log,
-      statsOf: async (leader, signal) => await this.#statsOf(leader, signal)
+      statsOf: async (leader, signal) => await this.host.peers.statsOf(leader, signal)
     }))
   }
 
@@ -346,7 +345,7 @@ export class OpenGroup {
     const { group, host: { options: { timings: { electionMs } }, log, node: { clock, health } } } = this
     this.#hangWatch = this.#stops.of(new HangWatch({
       group, calls, clock, log, electionMs,
-      appliedBy: async (voter, signal) => (await this.#statsOf(peerPart(voter), signal)).appliedIndex,
+      appliedBy: async (voter, signal) => (await this.host.peers.statsOf(peerPart(voter), signal)).appliedIndex,
       onChange: hangs => health?.noteMachine('hung', incarnationOf(group.self), hangs)
     }))
     // A member stores neither votes nor entries during a restore, though it answers heartbeats.
@@ -356,11 +355,6 @@ export class OpenGroup {
       calls.onRestore = undefined
       if (calls.isRestoring) noteRestore(false)
     })
-  }
-
-  async #statsOf (peer: string, signal: AbortSignal): Promise<ClusterStats> {
-    const { stats } = await this.host.peers.request(peer, { stats: {} }, signal)
-    return JSON.parse(requireField(stats, 'its state', peerIdOf(peer)).json) as ClusterStats
   }
 
   #endCatchUp (): void {
@@ -386,7 +380,7 @@ export class OpenGroup {
     this.#wasLogClosed = group.closed
     kv.lead(member.leading && !group.closed ? term : undefined)
     if (leader !== undefined) this.backups?.onLeader()
-    if (host.operations.diskFault !== undefined) kv.wakeWatches()
+    if (host.reads.diskFault !== undefined) kv.wakeWatches()
     host.emit('leader', { leader: member.leader, term })
     member.wake()
   }

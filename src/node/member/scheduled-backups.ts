@@ -18,7 +18,6 @@ import type { BackupMaker } from '../backups/backup-schedule.js'
 import type { BackupTargets } from '../backups/backup-targets.js'
 import type { TargetWork } from '../backups/target-queue.js'
 import type { ResolvedBackupOptions } from '../../api/backup-options.js'
-import type { ClusterStats } from '../../api/stats.js'
 import type { SnapshotReader } from '../../backup/backup.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { MachineAdapter } from '../../machine/index.js'
@@ -68,7 +67,7 @@ function versionOf ({ group, machine }: BackedUpGroup): StateVersion {
 }
 
 function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBackupOptions, targets: BackupTargets): BackupMaker {
-  const { node, member: { namespace }, operations, log, options: { keys, requestMs } } = parts
+  const { node, member: { namespace }, reads, log, options: { keys, requestMs } } = parts
   const { to, everyMs, pool } = options
   const clusterId = hex(open.group.clusterId)
   const { store, queue } = targets.get(to)
@@ -95,7 +94,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
     }
   }
   const isWanted = (): boolean => pool?.isNamed(clusterId) !== false
-  const barrier: BackupMaker['barrier'] = async signal => await operations.barrier({ timeoutMs: requestMs, signal })
+  const barrier: BackupMaker['barrier'] = async signal => await reads.barrier({ timeoutMs: requestMs, signal })
   const checkStanding = async (caller: AbortSignal): Promise<string | undefined> => {
     let groups = await use(async (signal, onActivity) => await store.groups(namespace, { signal, onActivity }), caller)
     retention.onListing(groups)
@@ -160,8 +159,7 @@ async function isDisputedElsewhere ({ peers, log }: MemberParts, group: GroupHan
   const others = allMembers(group.status().configuration).filter(member => member !== group.self).map(peerOf)
   const answers = await Promise.all(others.map(async peer => {
     try {
-      const { stats } = await peers.request(peer, { stats: {} }, signal, REPORT_MS)
-      return (JSON.parse(requireField(stats, 'its state', peerIdOf(peer)).json) as ClusterStats).dispute !== undefined
+      return (await peers.statsOf(peer, signal, REPORT_MS)).dispute !== undefined
     } catch (error) {
       signal.throwIfAborted()
       // A member that is down must not make the backups grow for ever.

@@ -12,11 +12,11 @@ import { OtherGroupReader } from './other-group-reader.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
 import { allMembers, peerPart } from '../../protocol/group-view.js'
-import { Witnesses } from '../../protocol/witnesses.js'
+import { ClaimWitnesses } from '../../protocol/witnesses.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { ImporterPorts } from './importer.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
-import type { WitnessesInit } from '../../protocol/witnesses.js'
+import type { ClaimWitnessesInit } from '../../protocol/witnesses.js'
 import type { Member } from '../../lineage/claims.js'
 import type { GroupUptime } from './group-uptime.js'
 import type { Access } from '../../access/access.js'
@@ -34,7 +34,7 @@ const LOOK_MS = 1_000
 /** Bounded, because an attacker can generate any number of cluster ids. */
 const MAX_REPORTED = 16
 
-export interface MergerInit extends Omit<WitnessesInit, 'self'>, Pick<Member, 'chosen' | 'isLeading' | 'self'> {
+export interface MergerInit extends Omit<ClaimWitnessesInit, 'self'>, Pick<Member, 'chosen' | 'isLeading' | 'self'> {
   /** The other groups in sight. */
   readonly otherGroups: () => readonly OtherGroup[]
   /** Peers that may host the namespace, in any group. */
@@ -69,7 +69,7 @@ export interface MergerInit extends Omit<WitnessesInit, 'self'>, Pick<Member, 'c
  */
 export class Merger {
   readonly #repeater: Repeater
-  readonly #witnesses: Witnesses
+  readonly #witnesses: ClaimWitnesses
   readonly #reader: OtherGroupReader
   readonly #declined = new LazySet<string>()
   /** Cluster ids of the other groups that had a proven majority at the last look, and had not retired. */
@@ -81,7 +81,7 @@ export class Merger {
     const onError = (error: unknown): void => {
       log('merging with another group of %s failed, and is tried again: %s', namespace, (error as Error).message)
     }
-    this.#witnesses = new Witnesses(init)
+    this.#witnesses = new ClaimWitnesses(init)
     this.#reader = new OtherGroupReader(this.#witnesses)
     this.#repeater = new Repeater(clock, async ({ signal }) => await this.#examineOthers(signal), onError, LOOK_MS)
   }

@@ -3,7 +3,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { queryCodecs } from '../../protocol/query-codec.js'
 import type { Query } from '../../protocol/queries.js'
-import type { Witnesses } from '../../protocol/witnesses.js'
+import type { ClaimWitnesses } from '../../protocol/witnesses.js'
 import type { Proven } from '../../lineage/facts.js'
 import type { KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
 import type { RequestBody, Response } from '../../wire/index.js'
@@ -14,7 +14,7 @@ const STALE = { consistency: 'stale', maxAge: 0 } as const
 
 /** Reads the state of another group of the same name from its voters. */
 export class OtherGroupReader {
-  constructor (private readonly peers: Pick<Witnesses, 'request'>) {}
+  constructor (private readonly peers: Pick<ClaimWitnesses, 'request'>) {}
 
   /** Returns the last revision of a group whose log is closed. */
   async lastRevision (group: Proven, signal: AbortSignal): Promise<number> { return (await this.rows(group, undefined, signal)).revision }

@@ -68,7 +68,7 @@ function objectionOf (cluster: Cluster, isDraining: boolean, probed: ProbedSafet
   if (stats.dispute !== undefined && stats.state !== 'failed') return plainly(DISPUTED)
   const { faultTolerance, faults = [], lacksOnlySpace } = stats
   const reported = faultTolerance === undefined ? undefined : { faultTolerance, faults, lacksOnlySpace }
-  const safety = reported && (probed?.(reported, stats.configuration) ?? reported)
+  const safety = reported && (probed?.(reported, stats) ?? reported)
   if (safety !== undefined && safety.faultTolerance >= 1) return undefined
   const self = selfIn(cluster)
   const isRelay = stats.relayed?.some(({ between, relay }) => relay === self && between.every(peer => isVoter(stats, peer))) === true

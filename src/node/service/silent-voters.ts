@@ -3,8 +3,10 @@ import { withSilent } from '../../base/group-safety.js'
 import { RaftMeshError } from '../../errors.js'
 import { PROBE } from '../../protocol/requests.js'
 import { peerIdOf, RequestLostError, UnreachableError } from '../../wire/index.js'
+import { availabilityOf } from '../member/requests/availability.js'
 import { ASK_MS, votersOf, votingPeers } from './voters.js'
-import type { GroupSafety, SafetyView } from '../../base/group-safety.js'
+import type { ClusterStats } from '../../api/api.js'
+import type { GroupSafety } from '../../base/group-safety.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { NamespaceHost } from '../member/namespace-host.js'
 
@@ -12,7 +14,7 @@ import type { NamespaceHost } from '../member/namespace-host.js'
 const PROMPT_MS = 250
 
 /** Returns the reported safety of a group, lowered by the voters whose nodes have not answered a probe. */
-export type ProbedSafety = (reported: GroupSafety, configuration: SafetyView['configuration']) => GroupSafety
+export type ProbedSafety = (reported: GroupSafety, group: Pick<ClusterStats, 'namespace' | 'configuration'>) => GroupSafety
 
 /**
  * Probes the nodes that vote in this node's groups, because a leader needs seconds to notice a silent machine. Each node gets one request,
@@ -27,8 +29,13 @@ export async function probeVoters (
   const silent = new Set(hosts.filter(({ namespace }) => !pools.manages(namespace)).flatMap(votersOf))
   silent.delete(self.toString())
   const probes = Promise.all([...silent].map(async peer => { if (await answers(port, peer)) silent.delete(peer) }))
-  const probed: ProbedSafety = (reported, configuration) =>
-    withSilent(reported, votingPeers(configuration).filter(peer => silent.has(peer)), names.describe)
+  const byName = new Map(hosts.map(host => [host.namespace, host]))
+  const probed: ProbedSafety = (reported, { namespace, configuration }) => {
+    const missing = votingPeers(configuration).filter(peer => silent.has(peer))
+    if (missing.length === 0) return reported
+    const host = byName.get(namespace)
+    return withSilent({ ...reported, uncounted: host === undefined ? [] : availabilityOf(host).uncounted }, missing, names.describe)
+  }
   await Promise.race([probes, pause(clock, PROMPT_MS)])
   if (silent.size > 0 && !suffices(probed)) await probes
   return probed

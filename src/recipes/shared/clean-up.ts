@@ -2,7 +2,7 @@ import { BusyError, messageOf } from '../../errors.js'
 import { backoffMs } from '../../base/async/backoff.js'
 import { pause, untilSettled } from '../../base/async/signals.js'
 import { counted } from './running-work.js'
-import { isTransient } from './waiting.js'
+import { isTransient } from '../../base/failures.js'
 import type { RecipeContext } from './context.js'
 
 const RETRY = { minMs: 100, maxMs: 1_000 }

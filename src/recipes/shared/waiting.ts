@@ -1,8 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  BusyError, CompactedError, DiskFullError, GroupFailedError, NoLeaderError, NotLeaderError, QuotaExceededError, RaftMeshError,
-  StorePoisonedError, UnavailableError, UnknownNamespaceError
-} from '../../errors.js'
+import { CompactedError, DiskFullError, QuotaExceededError } from '../../errors.js'
+import { isTransient } from '../../base/failures.js'
 import { retry } from '../../base/async/backoff.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { logFailure } from '../../base/log.js'
@@ -15,16 +13,6 @@ const RETRY_FOR_ROOM = { minMs: 500, maxMs: 2_000 }
 const READ_AGAIN_MS = 100
 /** Shortest time of a call that a drained node refuses, so that a loop of them cannot spin. */
 const DRAINED_MS = 100
-
-/** Returns whether a retry may help: the group has no leader for a while, the member has just left the group, or the response was lost. */
-export function isTransient (error: unknown): error is RaftMeshError {
-  // These errors also have an unknown outcome. But they mean that this very member has failed, and only a restart helps.
-  if (error instanceof GroupFailedError || error instanceof StorePoisonedError) return false
-  const transient = [UnavailableError, NoLeaderError, NotLeaderError, BusyError, UnknownNamespaceError]
-  return transient.some(type => error instanceof type) ||
-    // A RequestLostError has a known outcome: the request was never sent.
-    (error instanceof RaftMeshError && (error.outcome === 'unknown' || error.name === 'RequestLostError'))
-}
 
 /** Retries an operation after transient errors, until `signal` aborts. Only for operations that may safely be executed twice. */
 export async function retryTransient<T> (

@@ -150,7 +150,8 @@ export function failureOf (err: unknown): Failure {
   if (err instanceof NamespaceDeletedError) return deletedOnWire(message)
   if (err instanceof QuotaExceededError) return { name: TooLargeError.name, message }
   if (err instanceof DiskFullError && message.startsWith(SHORT_OF_SPACE)) return { name: BusyError.name, message }
-  if (err instanceof RaftMeshError) return { name: err.name, message, ...factsOf(err) }
+  const facts = factsOf(err)
+  if (err instanceof RaftMeshError) return { name: err.name, message, ...facts, reason: facts.reason?.slice(0, MAX_MESSAGE) }
   return { name: UnknownOutcomeError.name, message: `the peer failed: ${message}` }
 }
 
@@ -246,7 +247,7 @@ export function responseBytes (r: Response): number {
 
 function healthBytes ({ groupHealth, healthReport }: Request | Response): number {
   let size = groupHealth?.uptime?.byteLength ?? 0
-  for (const fault of groupHealth?.faults ?? []) size += textBytes(fault)
+  for (const text of [...groupHealth?.faults ?? [], ...groupHealth?.uncounted?.peers ?? []]) size += textBytes(text)
   for (const relay of healthReport?.relays ?? []) size += textBytes(relay)
   for (const { peer, relay = '' } of healthReport?.paths ?? []) size += textBytes(peer, relay) + ELEMENT_BYTES
   return size

@@ -85,6 +85,6 @@ it.each([undefined, 'silent'] as const)('names the hang of a voter whose absence
     configuration: { voters: ['a.1', 'b.1', 'c.1'], outgoing: [] }, leader: 'a.1', nodeOf: voter => voter[0],
     absenceOf: voter => voter === hung ? absence : undefined, nodes: { ...NO_NODE_FACTS, hung: new Set([hung]) }
   })
-  expect(safety('b.1')).toEqual({ faultTolerance: 0, faults: ['node b has a state machine that hangs'] })
-  expect(safety('b.2')).toEqual({ faultTolerance: 1, faults: [] })
+  expect(safety('b.1')).toEqual({ faultTolerance: 0, faults: ['node b has a state machine that hangs'], uncounted: ['b'] })
+  expect(safety('b.2')).toEqual({ faultTolerance: 1, faults: [], uncounted: [] })
 })

@@ -7,11 +7,12 @@ import { Cluster } from '../../../src/node/member/cluster.js'
 import { SharedReads } from '../../../src/node/member/requests/shared-reads.js'
 import { MemberState } from '../../../src/node/member/member-state.js'
 import { LeaderRoute } from '../../../src/node/member/requests/leader-route.js'
-import { MemberOperations } from '../../../src/node/member/requests/member-operations.js'
+import { MemberReads } from '../../../src/node/member/requests/member-reads.js'
+import { MemberWrites } from '../../../src/node/member/requests/member-writes.js'
 import { RESTART_WAIT_MS } from '../../../src/node/member/requests/restart-wait.js'
 import { PeerWatch } from '../../../src/net/peer-watch.js'
 import { FormingNotice } from '../../../src/net/peers/forming-notice.js'
-import { CutOffError } from '../../../src/protocol/retry.js'
+import { CutOffError } from '../../../src/base/request-errors.js'
 import { ManualClock } from '../support/manual-clock.js'
 import { PendingWrite } from '../../../src/protocol/pending-write.js'
 import type { JoinOptions } from '../../../src/api/api.js'
@@ -33,7 +34,8 @@ class Follower {
   readonly group = { confirmedReadIndex: 0, status: () => this.status, readIndex: never }
   readonly member: MemberState
   readonly route: LeaderRoute
-  readonly operations: MemberOperations
+  readonly reads: MemberReads
+  readonly writes: MemberWrites
   readonly parts: object
 
   constructor (joinOptions?: JoinOptions) {
@@ -56,7 +58,9 @@ class Follower {
     const route = this.route = new LeaderRoute({ member, node, options, log: silentLog, takesIds: () => true, onLost: () => { member.wake() } })
     this.parts = { member, route, node, options, log: silentLog, kv: { checkBuiltIn: () => {} } }
     const reads = new SharedReads(member.group, { clock, nextTurn: clock })
-    this.operations = new MemberOperations({ ...this.parts, guest: () => ({ send: never }), openGroup: () => ({ reads }) } as never)
+    const calls = { ...this.parts, guest: () => ({ send: never }), openGroup: () => ({ reads }) } as never
+    this.reads = new MemberReads(calls)
+    this.writes = new MemberWrites(calls)
     this.follow(undefined)
   }
 
@@ -80,7 +84,7 @@ describe('a call after a restart', () => {
     const follower = new Follower(options)
     follower.member.isRestarted = true
     const served = vi.fn(never)
-    const host = { ...follower.parts, operations: { propose: served, barrier: served }, queries: { ask: served } }
+    const host = { ...follower.parts, writes: { propose: served }, reads: { barrier: served }, queries: { ask: served } }
     return { follower, cluster: new Cluster(host as unknown as ClusterHost), served }
   }
 
@@ -140,32 +144,32 @@ describe('a member that is catching up', () => {
     const follower = new Follower()
     follower.member.setState('joining')
     follower.follow(LEADER)
-    expect(await follower.after(0, follower.operations.readIndex(false, LIMITS))).toBeInstanceOf(CutOffError)
+    expect(await follower.after(0, follower.reads.readIndex(false, LIMITS))).toBeInstanceOf(CutOffError)
   })
 
   it('passes reads on once one is overdue, until it has applied what that one waited for', async () => {
     const follower = new Follower()
-    const { operations } = follower
+    const { reads } = follower
     follower.follow(LEADER)
     follower.group.confirmedReadIndex = 900
-    expect(await follower.after(1_600, operations.readIndex(false, LIMITS))).toBeInstanceOf(CutOffError)
-    expect(await follower.after(0, operations.readIndex(false, LIMITS))).toBeInstanceOf(CutOffError)
-    expect(operations.checkFollowing).toThrow(/catching up/)
+    expect(await follower.after(1_600, reads.readIndex(false, LIMITS))).toBeInstanceOf(CutOffError)
+    expect(await follower.after(0, reads.readIndex(false, LIMITS))).toBeInstanceOf(CutOffError)
+    expect(reads.checkFollowing).toThrow(/catching up/)
     follower.status.applied = 900
-    expect(operations.checkFollowing).not.toThrow()
+    expect(reads.checkFollowing).not.toThrow()
   })
 
   it('keeps a read that no leader has confirmed', async () => {
     const follower = new Follower()
     follower.follow(LEADER)
-    expect(await follower.after(5_000, follower.operations.readIndex(false, LIMITS))).toBe('waits')
+    expect(await follower.after(5_000, follower.reads.readIndex(false, LIMITS))).toBe('waits')
   })
 
   it('keeps a barrier, whose error does not blame the majority', async () => {
     const follower = new Follower()
     follower.member.setState('joining')
     follower.follow(LEADER)
-    const barrier = follower.operations.barrier(LIMITS)
+    const barrier = follower.reads.barrier(LIMITS)
     expect(await follower.after(9_000, barrier)).toBe('waits')
     expect(String(await follower.after(1_500, barrier))).toMatch(/still catching up with its leader/)
   })
@@ -174,7 +178,7 @@ describe('a member that is catching up', () => {
     const follower = new Follower()
     follower.member.setState('joining')
     follower.follow(LEADER)
-    await follower.after(100, follower.operations.latest(LIMITS))
+    await follower.after(100, follower.reads.latest(LIMITS))
     follower.follow(NEXT_LEADER)
     await follower.clock.advance(2_000)
     expect(follower.asked).toEqual([LEADER, NEXT_LEADER])
@@ -184,6 +188,6 @@ describe('a member that is catching up', () => {
 it('a joiner that loses its leader refuses the write of a peer, and does not hold it', async () => {
   const follower = new Follower()
   follower.member.setState('joining')
-  const write = follower.operations.propose(PendingWrite.of(Uint8Array.of(1)), true, { ...LIMITS, origin: NEXT_LEADER })
+  const write = follower.writes.propose(PendingWrite.of(Uint8Array.of(1)), true, { ...LIMITS, origin: NEXT_LEADER })
   expect(await follower.after(10, write)).toMatchObject({ name: 'NoLeaderError' })
 })

@@ -18,7 +18,8 @@ async function probe (responseMs: number[]): Promise<{ waitMs: number, mayFail: 
     clock.setTimer(Math.min(ms, timeoutMs), () => { reject(ms < timeoutMs ? new InvalidArgumentError('refused') : new RequestLostError('time is up', true)) })
   })
   const node = { clock, self, port: { request }, names: { describe: String }, pools: { manages: () => false } }
-  const mayFail = (probed: ProbedSafety): number => probed({ faultTolerance: responseMs.length / 2, faults: [] }, configuration).faultTolerance
+  const group = { namespace: '/raft/a', configuration } as never
+  const mayFail = (probed: ProbedSafety): number => probed({ faultTolerance: responseMs.length / 2, faults: [] }, group).faultTolerance
   const start = clock.now()
   const result = probeVoters(node as never, [{ group: { status: () => ({ configuration }) } }] as never, probed => mayFail(probed) >= 1)
     .then(probed => ({ waitMs: clock.now() - start, mayFail: mayFail(probed) }))

@@ -4,7 +4,7 @@ import { ClientFinder } from '../../../src/client/client-finder.js'
 import { signOwnJoin } from '../../../src/net/peers/own-join.js'
 import type { SimNode } from './sim-node.js'
 import type { ClientOptions } from '../../../src/api/api.js'
-import type { ClientInit } from '../../../src/client/client-requests.js'
+import type { ClientInit } from '../../../src/client/client-init.js'
 import type { NodeContext } from '../../../src/node/context/node-context.js'
 
 /** Creates a client that finds its peers as a real one does. With `guest`, it begins in that group, and does not use its own node. */

@@ -167,7 +167,7 @@ describe('a row that is wrong during one transaction only, while the third membe
       expect(hostOf(between).cluster.stats().snapshotsInstalled).toBe(0)
       expect(pair.map(node => hostOf(node).repairs)).toEqual([0, 0])
       expect(pair.map(node => hostOf(node).cluster.stats().faultTolerance)).toEqual([0, 0])
-      expect(triangle.await('it asks', async () => await hostOf(wrong).operations.readiness({ timeoutMs: 5_000 })).faultTolerance).toBe(0)
+      expect(triangle.await('it asks', async () => await hostOf(wrong).admin.readiness({ timeoutMs: 5_000 })).faultTolerance).toBe(0)
       triangle.await('the wrong member is removed', async () => { await hostOf(wrong).cluster.leave() })
       triangle.until('the third has caught up', () => hostOf(between).kv.revision === hostOf(triangle.cutOff).kv.revision)
       expect(text.decode(triangle.await('it reads', async () => await hostOf(between).cluster.get('seen')))).toBe('right k')

@@ -4,7 +4,7 @@ import { policyOf } from '../../../access/policy-edits.js'
 import { hex } from '../../../base/bytes.js'
 import { messageOf, StoreCorruptError } from '../../../errors.js'
 import { declinedGroups, successorOf } from '../../../lineage/successor.js'
-import { Witnesses } from '../../../protocol/witnesses.js'
+import { ClaimWitnesses } from '../../../protocol/witnesses.js'
 import { openDamagedStorage } from '../../../storage/index.js'
 import { memberId, peerIdOf, peerOf } from '../../../wire/index.js'
 import { writeDamageMark } from './damage-mark.js'
@@ -129,7 +129,7 @@ export class Repair {
   async #successor (asked: readonly string[], declined: Set<string>, isSilenceEnough: boolean): Promise<Uint8Array> {
     const { node: { clock, port }, member: { namespace, signal } } = this.init
     const [own, askedAt] = [hex(this.#identity.clusterId), clock.now()]
-    const witnesses = await new Witnesses({ namespace, clock, port }).ask(asked, signal)
+    const witnesses = await new ClaimWitnesses({ namespace, clock, port }).ask(asked, signal)
     for (const clusterId of declinedGroups(own, witnesses)) declined.add(clusterId)
     const successor = successorOf({ own, members: allMembers(this.#configuration).map(peerOf), witnesses, askedAt, declined })
     if (successor === undefined || !(successor.isCertain || isSilenceEnough)) throw new Error('no other group has taken over')

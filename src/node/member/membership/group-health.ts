@@ -27,13 +27,16 @@ const RETRY = { minMs: 3_000, maxMs: 10 * 60_000 }
 const ONLY_SHORT = /is short of disk space$|^writes that need more space are refused$/
 
 export function safetyOnWire (safety: GroupSafety | undefined): WireSafety {
-  return safety === undefined ? { faults: [] } : { ...safety, faults: [...safety.faults], lacksOnlySpace: safety.lacksOnlySpace === true }
+  if (safety === undefined) return { faults: [] }
+  const { faultTolerance, faults, lacksOnlySpace = false, uncounted } = safety
+  return { faultTolerance, faults: [...faults], lacksOnlySpace, ...uncounted && { uncounted: { peers: [...uncounted] } } }
 }
 
-export function safetyFromWire ({ faultTolerance, faults, lacksOnlySpace }: WireSafety = { faults: [] }): GroupSafety | undefined {
+export function safetyFromWire (wire: WireSafety = { faults: [] }): GroupSafety | undefined {
+  const { faultTolerance, faults, lacksOnlySpace, uncounted } = wire
   if (faultTolerance === undefined) return undefined
   const isOnlyShort = lacksOnlySpace ?? (faults.length > 0 && faults.every(fault => ONLY_SHORT.test(fault)))
-  return { faultTolerance, faults, ...isOnlyShort ? { lacksOnlySpace: true } : {} }
+  return { faultTolerance, faults, ...isOnlyShort ? { lacksOnlySpace: true } : {}, ...uncounted && { uncounted: uncounted.peers } }
 }
 
 /**

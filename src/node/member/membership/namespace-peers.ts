@@ -10,6 +10,7 @@ import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { MemberView } from '../member-state.js'
 import type { OtherGroupsPorts } from './other-groups.js'
+import type { ClusterStats } from '../../../api/api.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { BookedMembers } from '../../../net/peers/address-book.js'
 import type { NodeContext } from '../../context/node-context.js'
@@ -176,6 +177,11 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   /** Asks a peer who the members are. */
   async membersOf (peer: string, signal: AbortSignal): Promise<MembersReport> {
     return requireField((await this.request(peer, { members: {} }, signal)).memberList, 'a list of members', peerIdOf(peer))
+  }
+
+  async statsOf (peer: string, signal?: AbortSignal, timeoutMs?: number): Promise<ClusterStats> {
+    const { stats } = await this.request(peer, { stats: {} }, signal, timeoutMs)
+    return JSON.parse(requireField(stats, 'its state', peer).json) as ClusterStats
   }
 
   /** @throws UnknownNamespaceError also if the peer hosts no namespaces at all */

@@ -3,7 +3,7 @@ import { ConflictError } from '../../../errors.js'
 import { pause } from '../../../base/async/signals.js'
 import { hex } from '../../../base/bytes.js'
 import { groupAtWork } from '../../../lineage/recovery.js'
-import { Witnesses } from '../../../protocol/witnesses.js'
+import { ClaimWitnesses } from '../../../protocol/witnesses.js'
 import { deleteRecoveryMark, putRecoveryMark } from '../../restore/recovery-mark.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { NodeContext } from '../../context/node-context.js'
@@ -53,7 +53,7 @@ export async function checkRecovery (storage: GroupStorage, mark: RecoveryMark, 
 /** Asks the former members, the peers that turn up meanwhile, and the voters that any of them names. */
 async function findGroupAtWork (namespace: string, mark: RecoveryMark, ports: RecoveryCheckPorts): Promise<string | undefined> {
   const { node: { clock, port, self }, peers, signal } = ports
-  const witnesses = new Witnesses({ namespace, clock, port })
+  const witnesses = new ClaimWitnesses({ namespace, clock, port })
   const answers = new Map<string, Witness>()
   const pending = new Set([self.toString()])
   const done = new AbortController()

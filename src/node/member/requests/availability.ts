@@ -3,12 +3,13 @@ import { awaitsFirstReply, lagOf } from '../../../formation/pure/readiness.js'
 import { peerOf } from '../../../wire/index.js'
 import { allMembers, isMember } from '../../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
+import type { GroupSafety } from '../../../base/group-safety.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { MemberId } from '../../../raft/types.js'
 
 type Parts = Pick<MemberParts, 'route' | 'member' | 'membership' | 'node'>
 
-type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable'>
+type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable'> & Pick<GroupSafety, 'uncounted'>
 
 /** Returns how many voters may fail now and why, and which members this one cannot reach. A member outside its group knows nothing. */
 export function availabilityOf ({ route, member, membership, node }: Parts): Availability {
@@ -42,5 +43,5 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
   if (route.servedThrough !== undefined || membership.stranded !== undefined) return { unreachable }
   if (counted.faultTolerance < 0) return { ...counted, unreachable }
   // A link does not prove that the group runs on that node. If no leader is elected in time, at least one vote is missing.
-  return { faultTolerance: route.isCutOff ? -1 : undefined, faults: counted.faults, unreachable }
+  return { faultTolerance: route.isCutOff ? -1 : undefined, faults: counted.faults, uncounted: counted.uncounted, unreachable }
 }

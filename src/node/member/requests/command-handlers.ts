@@ -194,7 +194,7 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
   updateWaits: QUERY, pollWaits: QUERY, machineQuery: QUERY,
   barrier: {
     state: 'member', right: reader('ask for a barrier'),
-    serve: async call => ({ index: await whileLed(call, false, async options => await call.host.operations.latest(options)) })
+    serve: async call => ({ index: await whileLed(call, false, async options => await call.host.reads.latest(options)) })
   },
   members: { state: 'member', right: anybody, serve: members },
   changeMembers: { state: 'member', right: mayChangeMembers, serve: changeMembers },
@@ -205,11 +205,11 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
   join: { state: 'member', right: anybody, serve: join },
   verify: {
     state: 'member', right: admin('have the members check their data'),
-    serve: async ({ host, options }) => ({ verified: { json: JSON.stringify(await host.operations.verify(options)) } })
+    serve: async ({ host, options }) => ({ verified: { json: JSON.stringify(await host.admin.verify(options)) } })
   },
   destroy: {
     state: 'member', right: admin('delete the namespace'),
-    serve: async ({ host, options }) => await host.operations.destroy(options).then(() => ({ deleted: {} }))
+    serve: async ({ host, options }) => await host.admin.destroy(options).then(() => ({ deleted: {} }))
   },
   // A new member does not know yet who the other members are.
   readMachineVersion: {
@@ -480,7 +480,7 @@ async function proposeToMachine ({ host, by }: Call, command: Uint8Array, option
   checkCommand(command, host.options.limits)
   access.checkApply(by)
   host.machineKind?.checkCommand(command)
-  return answerToWrite(host, await host.operations.propose(PendingWrite.of(command), false, options))
+  return answerToWrite(host, await host.writes.propose(PendingWrite.of(command), false, options))
 }
 
 /** The largest write and read whose keys are checked for a peer without any right. */
@@ -498,7 +498,7 @@ async function proposeToKv ({ host, by }: Call, body: Body<'propose'>, options: 
   // A peer that still has leases may want to give them up.
   if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.checkUnread(by, 'write', () => isSmallWrite(bytes))
   const checks = new WriteChecks(host, by)
-  const checking = host.operations.arrivals.inTurn(by, checks.check(bytes, options))
+  const checking = host.writes.arrivals.inTurn(by, checks.check(bytes, options))
   const write = isPromise(checking) ? await checking : checking
   if (write.commands.length === 0) return answerToWrite(host, write.settle())
   host.workers.serves(by)
@@ -509,7 +509,7 @@ async function proposeToKv ({ host, by }: Call, body: Body<'propose'>, options: 
     commandSetOf(host.member.group?.status().configuration ?? {}) < NEEDED_SETS.givingUp
   const checked = isInOwnName ? { ...options, origin: undefined } : options
   const isPlain = leaseOwner === undefined && claims === undefined && absorbed === undefined
-  const done = await host.operations.propose(write, true, isPlain ? checked : { leaseOwner, claims: claims?.list, absorbed, ...checked })
+  const done = await host.writes.propose(write, true, isPlain ? checked : { leaseOwner, claims: claims?.list, absorbed, ...checked })
   return answerToWrite(host, fitResults(done))
 }
 
@@ -598,11 +598,11 @@ async function changeMembers ({ host, by, options }: Call, body: Body<'changeMem
     if (incarnation !== '') checkIncarnation(incarnation)
   }
   const { expectedIndex, force } = body
-  return { index: { index: await host.operations.changeMembers(changes, { ...options, expectedIndex, force, leaving }) } }
+  return { index: { index: await host.admin.changeMembers(changes, { ...options, expectedIndex, force, leaving }) } }
 }
 
 async function ready ({ host, options }: Call, { group, withoutSplit }: Body<'ready'>): Promise<Answer> {
-  if (group) return { readiness: await host.operations.readiness(options) }
+  if (group) return { readiness: await host.admin.readiness(options) }
   return { readiness: await whenReady(host, { timeoutMs: options.timeoutMs * 0.9, withoutSplit }) }
 }
 
@@ -624,7 +624,7 @@ function groupHealth ({ host: { access, member, membership }, peer }: Call, body
 
 async function changePolicy ({ host, options }: Call, { expectedIndex, ...edit }: Body<'changePolicy'>): Promise<Answer> {
   checkEdit(edit)
-  const index = await host.operations.changePolicy(edit, expectedIndex, options)
+  const index = await host.admin.changePolicy(edit, expectedIndex, options)
   const { access } = host
   return { index: { index, admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) } }
 }
@@ -636,15 +636,15 @@ async function readSnapshot ({ host, options }: Call, { id, chunk }: Body<'readS
   return { snapshotPart: { manifest, data: new Uint8Array(0) } }
 }
 
-async function readPolicy ({ host: { member, operations }, options }: Call): Promise<Answer> {
+async function readPolicy ({ host: { member, reads, callLeader }, options }: Call): Promise<Answer> {
   const here = async (group: GroupHandle): Promise<NonNullable<Answer['policy']>> => {
     const { configuration, configurationIndex } = group.status()
     return { text: encodePolicy(policyForClients(policyOf(configuration))), configurationIndex }
   }
-  if (!operations.isBehind || !isFirstHop(options)) {
+  if (!reads.isBehind || !isFirstHop(options)) {
     return { policy: await here(member.group ?? await member.whenGroup(options.timeoutMs, options.signal)) }
   }
-  const policy = await operations.callLeader({
+  const policy = await callLeader({
     what: 'a look at the policy',
     write: false,
     here,
@@ -655,23 +655,23 @@ async function readPolicy ({ host: { member, operations }, options }: Call): Pro
 }
 
 async function transfer ({ host, options }: Call, { peer }: Body<'transfer'>): Promise<Answer> {
-  await host.operations.transfer(peer, options)
+  await host.admin.transfer(peer, options)
   return { index: { index: host.member.group?.status().commit ?? 0 } }
 }
 
-async function join ({ host: { access, member, node, operations }, peer, options }: Call, signed: Body<'join'>): Promise<Answer> {
+async function join ({ host: { access, member, node, admin }, peer, options }: Call, signed: Body<'join'>): Promise<Answer> {
   // A member that forwards a request has counted it already. Other peers only claim that they forward one.
   if (isFirstHop(options) || !access.isMember(peer)) node.joins.enter(peer, member.namespace)
-  return { joined: await operations.admit(signed, options) }
+  return { joined: await admin.admit(signed, options) }
 }
 
-async function exchangePeers ({ host: { formation, member, operations, options, peers }, peer }: Call): Promise<Answer> {
+async function exchangePeers ({ host: { formation, member, writes, options, peers }, peer }: Call): Promise<Answer> {
   return {
     peerList: {
       peers: await peers.known(peer),
       clusterId: member.groupId ?? new Uint8Array(0),
       configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
-      committed: operations.committed,
+      committed: writes.committed,
       electionMs: Math.ceil(options.timings.electionMs),
       missingPath: member.groupId === undefined ? formation.missingPath : undefined,
       ...(member.leader === undefined ? {} : { leader: member.leader.toString() })

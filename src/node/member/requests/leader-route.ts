@@ -1,11 +1,11 @@
-import {
-  ClosedError, ForeignClusterError, NoLeaderError, NotLeaderError, UnavailableError, UnknownNamespaceError
-} from '../../../errors.js'
+import { NoLeaderError, NotLeaderError, UnavailableError } from '../../../errors.js'
+import { meaningOf } from '../../../base/failures.js'
 import { peerIdOf, RequestLostError } from '../../../wire/index.js'
 import { bounded } from '../../../base/async/signals.js'
 import { allMembers, peerPart } from '../../../protocol/group-view.js'
 import { mayMove, peerTimeout, requireField } from '../../../protocol/requests.js'
-import { CutOffError, PeerLeftError } from '../../../protocol/retry.js'
+import { PeerLeftError } from '../../../protocol/retry.js'
+import { CutOffError } from '../../../base/request-errors.js'
 import type { Log } from '../../../base/log.js'
 import type { RequestAction, RequestOptions } from '../../../protocol/leader-call.js'
 import type { MemberView } from '../member-state.js'
@@ -21,9 +21,6 @@ const MAX_ASKED = 16
 const RETRY_LEADER_MS = 10_000
 /** Part of the election timeout after which the leader counts as lost, if writes have ids. It leaves time for one round of an election. */
 const PART_WITH_IDS = 2 / 3
-
-/** Errors that say that a peer cannot serve anybody now. All others are about the request. */
-const AWAY = [RequestLostError, ForeignClusterError, UnavailableError, UnknownNamespaceError, NoLeaderError, ClosedError]
 
 export interface WaitLimits {
   readonly ms: number
@@ -155,7 +152,7 @@ export class LeaderRoute {
 
   /** A request to `peer` failed. */
   refused (peer: PeerId, error: unknown): void {
-    const isAway = AWAY.some(type => error instanceof type)
+    const isAway = ['away', 'stranger'].includes(meaningOf(error).peer)
     if (this.#intermediary?.equals(peer) === true) {
       if (!isAway && !(error instanceof NotLeaderError)) return
       this.init.log('%p does not serve this member any more: %s', peer, (error as Error).message)

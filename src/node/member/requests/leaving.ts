@@ -11,7 +11,7 @@ export interface LeaveOptions {
   readonly force: boolean
 }
 
-type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'operations'>
+type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'admin'>
 
 /**
  * Has the group remove this member. Leadership is handed over first, and a learner that is catching up gets the time to take this member's
@@ -20,7 +20,7 @@ type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' |
  * @throws MembershipError with the reason, if the group would not survive it; NoLeaderError if there is no leader to ask
  */
 export async function requestRemoval (parts: RemovalParts, removed: Promise<void>, { timeoutMs, signal }: LeaveOptions): Promise<void> {
-  const { member, node: { clock, deadlines, self }, operations, log } = parts
+  const { member, node: { clock, deadlines, self }, admin, log } = parts
   const { group, namespace } = member
   if (member.damage !== undefined) throw new MembershipError(`This node cannot leave ${namespace} before its repair. ${member.damage}`)
   if (group === undefined) {
@@ -40,7 +40,7 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
     await group.transfer(undefined, { signal }).catch(onError)
   }
   const options = { timeoutMs: Math.max(1, endsAt - clock.now()), signal, leaving: true }
-  const removal = operations.changeMembers([{ op: 'remove', peer: self.toString() }], options)
+  const removal = admin.changeMembers([{ op: 'remove', peer: self.toString() }], options)
   try {
     await Promise.race([removal, removed])
   } catch (error) {

@@ -26,8 +26,8 @@ export function checkProgram (namespace: string, configuration: Configuration, k
 
 /** Resolves with the index of a committed configuration that has at least this version. */
 export async function raiseMachineVersion (host: MemberParts, version: number, options: RequestOptions): Promise<number> {
-  const { member, operations } = host
-  return await operations.callLeader({
+  const { member, callLeader } = host
+  return await callLeader({
     what: 'the raise of the machine version',
     write: true,
     here: async (group, ms) => await raiseHere(host, group, version, ms, options.signal),

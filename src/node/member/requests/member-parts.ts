@@ -1,7 +1,10 @@
 import type { CatchUpProgress } from '../../../base/catch-up-progress.js'
 import type { Log } from '../../../base/log.js'
 import type { LeaderRoute } from './leader-route.js'
-import type { MemberOperations } from './member-operations.js'
+import type { MemberAdmin } from './member-admin.js'
+import type { MemberReads } from './member-reads.js'
+import type { MemberWrites } from './member-writes.js'
+import type { CallLeader } from '../../../protocol/leader-call.js'
 import type { MemberView } from '../member-state.js'
 import type { Membership } from '../membership/membership.js'
 import type { NamespaceFormation } from '../membership/namespace-formation.js'
@@ -34,7 +37,10 @@ export interface MemberParts {
   readonly formation: NamespaceFormation
   /** Undefined while no group is open. */
   readonly membership: Membership | undefined
-  readonly operations: MemberOperations
+  readonly callLeader: CallLeader
+  readonly writes: MemberWrites
+  readonly reads: MemberReads
+  readonly admin: MemberAdmin
   readonly queries: MemberQueries
   readonly kv: LocalKv
   /** Exists if the program has a state machine of its own. */

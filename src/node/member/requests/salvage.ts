@@ -8,7 +8,6 @@ import { describeSnapshot } from './describe-snapshot.js'
 import type { MemberView } from '../member-state.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { NodeContext } from '../../context/node-context.js'
-import type { ClusterStats } from '../../../api/api.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
 import type { Log } from '../../../base/log.js'
 import type { GroupHandle } from '../../../engine/index.js'
@@ -58,8 +57,7 @@ export class Salvage {
   async #indexOf (peer: string, signal: AbortSignal | undefined): Promise<number> {
     const { peers, log } = this.init
     try {
-      const { stats } = await peers.request(peer, { stats: {} }, signal, PROBE_MS)
-      const { state, appliedIndex } = JSON.parse(requireField(stats, 'its state', peerIdOf(peer)).json) as ClusterStats
+      const { state, appliedIndex } = await peers.statsOf(peer, signal, PROBE_MS)
       if (state === 'failed') return appliedIndex
       await peers.request(peer, { barrier: {} }, signal, PROBE_MS)
       return Infinity

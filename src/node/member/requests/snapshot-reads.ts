@@ -3,7 +3,7 @@ import { timeLimit } from '../../../base/async/signals.js'
 import { BusyError, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { describeSnapshot } from './describe-snapshot.js'
-import type { MemberOperations } from './member-operations.js'
+import type { MemberReads } from './member-reads.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
 import type { Salvage } from './salvage.js'
 import type { MemberView } from '../member-state.js'
@@ -15,7 +15,7 @@ import type { SnapshotManifest, SnapshotStorage } from '../../../storage/index.j
 export interface SnapshotReadsInit {
   readonly member: MemberView
   readonly makeSalvage: (group: GroupHandle) => Salvage
-  readonly operations: Pick<MemberOperations, 'barrier' | 'diskFault'>
+  readonly reads: Pick<MemberReads, 'barrier' | 'diskFault'>
   readonly clock: Clock
   readonly storage: () => SnapshotStorage | undefined
   readonly isInDoubt: () => boolean
@@ -40,7 +40,7 @@ export class SnapshotReads {
 
   /** Takes a snapshot that contains everything that was committed before the call. */
   async take (options: RequestOptions): Promise<SnapshotReader> {
-    const { member, operations, clock } = this.init
+    const { member, reads, clock } = this.init
     if (member.isDirectoryLost && member.group !== undefined) {
       return await (this.#salvage ??= this.init.makeSalvage(member.group)).take(options)
     }
@@ -48,8 +48,8 @@ export class SnapshotReads {
       throw new BusyError(`${MAX_HELD} backups of ${member.namespace} are being read from this member: try again in a minute`)
     }
     // A peer allows minutes for the snapshot. It should not spend them here if this member cannot catch up.
-    const isStuck = options.origin !== undefined && (member.leader === undefined || operations.diskFault !== undefined)
-    await operations.barrier(isStuck ? { ...options, timeoutMs: Math.min(options.timeoutMs, STUCK_MS) } : options)
+    const isStuck = options.origin !== undefined && (member.leader === undefined || reads.diskFault !== undefined)
+    await reads.barrier(isStuck ? { ...options, timeoutMs: Math.min(options.timeoutMs, STUCK_MS) } : options)
     const limit = timeLimit(clock, options.timeoutMs)
     const group = member.group
     await group?.snapshot({ signal: options.signal === undefined ? limit : AbortSignal.any([limit, options.signal]) })

@@ -5,7 +5,7 @@ import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../../protocol/group-view.js'
-import { causeIn } from '../../../protocol/retry.js'
+import { reasonOf } from '../../../base/failures.js'
 import { splitWarning } from '../membership/split-warning.js'
 import { NOT_ADMITTED } from '../member-state.js'
 import type { WhenReadyOptions } from '../../../api/ready-options.js'
@@ -46,7 +46,7 @@ export async function whenReady (parts: MemberParts, options: WhenReadyOptions &
       signal?.throwIfAborted()
       if (error instanceof ClosedError || error instanceof InvalidArgumentError || error instanceof NotAuthorizedError) throw error
       // The leader waits for a silent voter before it answers. If the end of this wait cuts that short, the error blames the wrong nodes.
-      const message = causeIn((error as Error).message)
+      const message = reasonOf(error as Error)
       const shortfall = knownShortfall(parts)
       if (parts.membership?.stranded !== undefined) why = parts.membership.stranded
       else if (limitMs < requestMs) why = parts.formation.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message
@@ -77,7 +77,7 @@ function unreachedVoters (parts: MemberParts): string | undefined {
 
 function whyJoining (parts: MemberParts): string {
   const joining = 'this node is joining the group'
-  if (parts.operations.diskFault === 'full') return NO_ROOM_TO_JOIN
+  if (parts.reads.diskFault === 'full') return NO_ROOM_TO_JOIN
   if (parts.member.joinRefusal !== undefined) return `${joining}, but ${parts.member.joinRefusal}`
   if (parts.formation.missingPath !== undefined) return parts.formation.withMissingPath(joining)
   const shortfall = knownShortfall(parts)
@@ -93,7 +93,7 @@ function splitOf ({ member: { namespace, clusterId = '' }, peers }: MemberParts)
 }
 
 async function look (parts: MemberParts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
-  const { member, operations } = parts
+  const { member, reads, admin } = parts
   const { health } = parts.node
   if (health?.lacksThreads === true) return notReady('the thread pool of this node is full, so its writes do not finish')
   if (health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
@@ -107,13 +107,13 @@ async function look (parts: MemberParts, timeoutMs: number, signal: AbortSignal 
   // The read would wait for the same work, and report nothing meanwhile.
   const { catchUp } = parts
   if (catchUp !== undefined) return notReady(parts.whyBehind ?? withCatchUp('this node is catching up', catchUp))
-  await operations.readIndex(false, { timeoutMs, signal })
+  await reads.readIndex(false, { timeoutMs, signal })
   const { whyBehind } = parts
   if (whyBehind !== undefined) return notReady(whyBehind)
   // A leader that asks itself waits for silent voters, whatever the timeout.
   using limit = new LinkedSignal([signal])
   limit.limit(parts.node.clock, timeoutMs, () => new UnavailableError('the leader has not heard from all members yet'))
-  return await operations.readiness({ timeoutMs, signal: limit.signal })
+  return await admin.readiness({ timeoutMs, signal: limit.signal })
 }
 
 /** Describes the progress, while data on this member's disk is not encrypted with the current key. That includes data that is set aside. */

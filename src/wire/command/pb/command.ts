@@ -1952,6 +1952,7 @@ export interface Failure {
   missing?: string
   isBlank?: boolean
   hint?: string
+  reason?: string
 }
 
 export namespace Failure {
@@ -1994,6 +1995,11 @@ export namespace Failure {
           w.string(obj.hint)
         }
 
+        if (obj.reason != null) {
+          w.uint32(66)
+          w.string(obj.reason)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -2031,6 +2037,10 @@ export namespace Failure {
             }
             case 7: {
               obj.hint = reader.string()
+              break
+            }
+            case 8: {
+              obj.reason = reader.string()
               break
             }
             default: {
@@ -8944,6 +8954,7 @@ export interface GroupHealth {
   faults: string[]
   lacksOnlySpace?: boolean
   uptime?: Uint8Array
+  uncounted?: PeerIds
 }
 
 export namespace GroupHealth {
@@ -8976,6 +8987,11 @@ export namespace GroupHealth {
         if (obj.uptime != null) {
           w.uint32(618)
           w.bytes(obj.uptime)
+        }
+
+        if (obj.uncounted != null) {
+          w.uint32(626)
+          PeerIds.codec().encode(obj.uncounted, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -9012,6 +9028,12 @@ export namespace GroupHealth {
               obj.uptime = reader.bytes()
               break
             }
+            case 78: {
+              obj.uncounted = PeerIds.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.uncounted
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -9032,6 +9054,72 @@ export namespace GroupHealth {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupHealth>): GroupHealth {
     return decodeMessage(buf, GroupHealth.codec(), opts)
+  }
+}
+
+export interface PeerIds {
+  peers: string[]
+}
+
+export namespace PeerIds {
+  let _codec: Codec<PeerIds>
+
+  export const codec = (): Codec<PeerIds> => {
+    if (_codec == null) {
+      _codec = message<PeerIds>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.peers != null && obj.peers.length > 0) {
+          for (const value of obj.peers) {
+            w.uint32(10)
+            w.string(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          peers: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.peers != null && obj.peers.length === opts.limits.peers) {
+                throw new MaxLengthError('Decode error - repeated field "peers" had too many elements')
+              }
+
+              obj.peers.push(reader.string())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<PeerIds>): Uint8Array {
+    return encodeMessage(obj, PeerIds.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PeerIds>): PeerIds {
+    return decodeMessage(buf, PeerIds.codec(), opts)
   }
 }
 

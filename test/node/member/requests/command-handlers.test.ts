@@ -9,7 +9,7 @@ import { handleRequest } from '../../../../src/node/member/requests/command-hand
 import { encode, MAX_PAGE, PAGE, toSet, toTxn } from '../../../../src/handle/kv-operations.js'
 import { MemberQueries } from '../../../../src/kv-service/local/member-queries.js'
 import { ArrivalOrder } from '../../../../src/node/member/requests/arrival-order.js'
-import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
+import { MemberWrites } from '../../../../src/node/member/requests/member-writes.js'
 import { SharedEntries } from '../../../../src/node/member/requests/shared-writes.js'
 import { MemberState } from '../../../../src/node/member/member-state.js'
 import { PollLimit, SCANS } from '../../../../src/net/peers/poll-limit.js'
@@ -84,7 +84,8 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), scheduler: new Scheduler(systemClock), ...fields.node }
   }
   const queries = new MemberQueries({ ...parts, share: parts.node.scheduler.serving('/raft/a'), access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
-  return { host: { ...parts, access, formation, membership, peers, operations, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
+  const calls = { writes: operations, reads: operations, admin: operations, callLeader: operations.callLeader }
+  return { host: { ...parts, ...calls, access, formation, membership, peers, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
 }
 
 /** The parts of an open group that a leader's write passes. */
@@ -433,10 +434,10 @@ describe('handleRequest', () => {
       member: { group: { clusterId: new Uint8Array(32), propose: async ([command]: Uint8Array[]) => [{ index: kv.revision + 1, result: kv.apply(command).answer }] } },
       node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
     })
-    Object.assign(made.host, { openGroup: openGroupOf(made.host), operations: new MemberOperations({
+    Object.assign(made.host, { openGroup: openGroupOf(made.host), writes: new MemberWrites({
       ...made.host, node: { ...made.host.node, self: 'self' as never },
-      guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup as never,
-      checkDestroy: async () => {}, checkGone: async () => {}, state: () => undefined, datesCheckedAfter: () => undefined
+      guest: () => made.host.guest, openGroup: () => made.host.openGroup as never,
+      state: () => undefined, datesCheckedAfter: () => undefined
     }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {
       const { proposed } = await handleRequest(made.host, request({ propose: { command, kv: true } }), { peer })

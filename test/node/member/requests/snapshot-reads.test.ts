@@ -14,7 +14,7 @@ it('keeps a snapshot until the last of several backups has read it, and no longe
   const reads = new SnapshotReads({
     isInDoubt: () => false, makeSalvage: () => { throw new Error('No directory is lost') },
     member: { namespace: '/raft/kv', group } as unknown as SnapshotReadsInit['member'],
-    operations: { barrier: async () => 1, diskFault: undefined },
+    reads: { barrier: async () => 1, diskFault: undefined },
     clock: new ManualClock(),
     storage: () => storage
   })

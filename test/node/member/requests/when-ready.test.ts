@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { NoLeaderError } from '../../../../src/errors.js'
+import { errorFromWire } from '../../../../src/errors.js'
 import { whenReady } from '../../../../src/node/member/requests/when-ready.js'
 import { ManualClock } from '../../support/manual-clock.js'
 
@@ -11,7 +11,8 @@ it.each([[true, /2 groups are named/], [false, /^ready$/]])('a group that comes 
     peers: { otherGroups: { list } },
     node: { clock: new ManualClock() },
     options: { requestMs: 1_000 },
-    operations: { readIndex: async () => list.push({ clusterId: 'bb', peers: ['b'] }), readiness: async () => ({ ready: true }) }
+    reads: { readIndex: async () => list.push({ clusterId: 'bb', peers: ['b'] }) },
+    admin: { readiness: async () => ({ ready: true }) }
   } as unknown as Parameters<typeof whenReady>[0]
   expect(await whenReady(parts, { timeoutMs: 0, withoutSplit }).then(() => 'ready', (error: Error) => error.message)).toMatch(outcome)
 })
@@ -23,7 +24,7 @@ it('names the cause of a failed look, and not the time that was left for it', as
     formation: {},
     node: { clock: new ManualClock() },
     options: { requestMs: 1_000 },
-    operations: { readIndex: async () => { throw new NoLeaderError('a read in /raft/t gave up after 1 ms: /raft/t has no leader') } }
+    reads: { readIndex: async () => { throw errorFromWire('NoLeaderError', 'a read in /raft/t gave up after 1 ms: /raft/t has no leader') } }
   } as unknown as Parameters<typeof whenReady>[0]
   await expect(whenReady(parts, { timeoutMs: 0 })).rejects.toThrow(/ is not ready on this node after 0 ms: \/raft\/t has no leader$/)
 })

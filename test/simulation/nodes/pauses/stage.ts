@@ -63,7 +63,7 @@ export class GroupStage extends Stage {
     }
     // The group on the disks has an old command set, which its first leader raises.
     this.await('writes can be repeated', async () => {
-      while (this.members.some(node => this.host(node).operations.committed === undefined)) await this.world.sleep(50)
+      while (this.members.some(node => this.host(node).writes.committed === undefined)) await this.world.sleep(50)
     })
   }
 

@@ -9,7 +9,7 @@ import type { SimNode } from '../sim-node.js'
 import type { World } from '../world.js'
 import type { ClientOptions } from '../../../../src/api/api.js'
 import type { Client } from '../../../../src/client/client.js'
-import type { ClientInit } from '../../../../src/client/client-requests.js'
+import type { ClientInit } from '../../../../src/client/client-init.js'
 import type { NodeContext } from '../../../../src/node/context/node-context.js'
 import type { PoolPorts } from '../../../../src/pool/ports.js'
 

@@ -3,11 +3,12 @@ import { systemClock } from '../../../../src/base/async/clock.js'
 import { Deadlines } from '../../../../src/base/async/signals.js'
 import { DiskFullError } from '../../../../src/errors.js'
 import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
-import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
+import { MemberReads } from '../../../../src/node/member/requests/member-reads.js'
+import { MemberWrites } from '../../../../src/node/member/requests/member-writes.js'
 import { SharedEntries } from '../../../../src/node/member/requests/shared-writes.js'
 import { ManualClock } from '../../support/manual-clock.js'
 import { PendingWrite } from '../../../../src/protocol/pending-write.js'
-import type { MemberOperationsInit } from '../../../../src/node/member/requests/member-operations.js'
+import type { MemberWritesInit } from '../../../../src/node/member/requests/member-writes.js'
 
 describe('a write on a node that is not a member', () => {
   it('is sent through a member, within the time limit of its caller', async () => {
@@ -16,7 +17,7 @@ describe('a write on a node that is not a member', () => {
       sent.push([command, options])
       return { index: 1, result: command }
     }
-    const operations = new MemberOperations({ member: { isGuest: true }, node: { clock: new ManualClock() }, guest: () => ({ send }) } as unknown as MemberOperationsInit)
+    const operations = new MemberWrites({ member: { isGuest: true }, node: { clock: new ManualClock() }, guest: () => ({ send }) } as unknown as MemberWritesInit)
     const command = Uint8Array.of(1)
     // A session gives each attempt a shorter limit than the client has, so that it can send the write again.
     await operations.propose(PendingWrite.of(command), true, { timeoutMs: 300 })
@@ -37,7 +38,7 @@ it.each([
     member: { checkOpen: () => {}, group: {} }, node: { clock: new ManualClock(), newId: () => 'id' }, route: { peer: 'leader', send },
     openGroup: () => ({ writes: { committedIn: () => committed, noteCommitted: () => {} } })
   }
-  const operations = new MemberOperations(init as unknown as MemberOperationsInit)
+  const operations = new MemberWrites(init as unknown as MemberWritesInit)
   for (const attemptMs of [2_000, undefined]) await operations.propose(PendingWrite.of(Uint8Array.of(1)), true, { timeoutMs: 10_000, attemptMs })
   expect(waits).toEqual([expected, 10_000])
 })
@@ -51,13 +52,13 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   const pace = { clock: systemClock, nextTurn: systemClock }
   const entries = new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, ...pace })
   const throttle = { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) }
-  const operations = new MemberOperations({
+  const operations = new MemberWrites({
     member: { checkOpen: () => {}, leading: true, group },
     node: { self: 'self', clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
     options: { limits: {} },
     openGroup: () => ({ throttle, entries, membership: {} }),
     datesCheckedAfter: () => undefined
-  } as unknown as MemberOperationsInit)
+  } as unknown as MemberWritesInit)
   const bundle = encodeBundle([put, del, put, del])
   const write = PendingWrite.of(bundle)
   const { refused } = await operations.propose(write, true, { timeoutMs: 10_000 })
@@ -77,7 +78,7 @@ it('a leader that is short of space refuses commands one by one, and decides ane
 
 it('a follower that lags in applying gives its watches to another member', () => {
   const group = { applyLagMs: 100 }
-  const operations = new MemberOperations({ openGroup: () => undefined, member: { leader: 'other', group }, node: {}, route: { check: () => {} } } as unknown as MemberOperationsInit)
+  const operations = new MemberReads({ openGroup: () => undefined, member: { leader: 'other', group }, node: {}, route: { check: () => {} } } as never)
   expect(operations.checkFollowing).not.toThrow()
   group.applyLagMs = 600
   expect(operations.checkFollowing).toThrow('overloaded')
