@@ -119,7 +119,8 @@ export class ClientAttempts {
     const body: RequestBody = { namespace, clusterId: group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action }
     if (once !== undefined) body.propose = { ...action.propose as Propose, once }
     if (accessToken !== undefined) body.accessToken = accessToken
-    const sent = this.#send(sending, peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
+    const limits = { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), downloadMs: write ? timeoutMs : remainingMs, signal, keys }
+    const sent = this.#send(sending, peer, body, limits)
     return overdueMs === undefined ? sent : this.#avoidIfOverdue(peer, sent, Math.min(overdueMs, attemptMs))
   }
 
