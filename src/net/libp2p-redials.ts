@@ -13,20 +13,22 @@ const UPLOAD_BYTES = 16_000
 
 export interface Libp2pRedialsInit {
   readonly dialer: Pick<PeerDialer, 'getConnections' | 'openAnother'>
+  readonly connectionManager: { readonly getConnections: () => Connection[] }
   readonly streams: Pick<CommandConnections, 'opened'>
   readonly clock: Clock
   readonly log: Logger
 }
 
 /** Returns the redials for the TCP connections of a libp2p node. */
-export function redialsOf ({ dialer, streams, clock, log }: Libp2pRedialsInit): Redials<ConnectionRecord> {
+export function redialsOf ({ dialer, connectionManager, streams, clock, log }: Libp2pRedialsInit): Redials<ConnectionRecord> {
   return new Redials<ConnectionRecord>({
     clock,
+    peers: () => connectionManager.getConnections().map(({ remotePeer }) => remotePeer),
     connections: peer => usableConnections(dialer.getConnections(peer)).map(one => recordOf(one, clock)).filter(one => one.hasSocket),
     isAwaited: ({ connection }) => {
       const stream = streams.opened(connection.remotePeer.toString())
-      // A new stream is opened on the best connection.
-      if (stream === undefined) return usableConnections(dialer.getConnections(connection.remotePeer))[0] === connection
+      // A stream that is still being opened may hang on any connection, also on one that is no longer the newest.
+      if (stream === undefined) return true
       return carriesRequests(connection) && stream.unconfirmedBytes < UPLOAD_BYTES
     },
     dial: async (peer, signal) => await dialer.openAnother(peer, { signal }),

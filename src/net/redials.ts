@@ -10,6 +10,8 @@ import type { PeerId } from '@libp2p/interface'
 const QUIET_MS = 1_500
 /** Time for the response to a probe, in ms. It is given before the dial, and again after it. */
 const ANSWER_MS = 750
+/** The same before the dial, if another connection of this node has just seemed dead. */
+const SUSPECT_ANSWER_MS = ANSWER_MS / 2
 /** Pauses between the dials of one peer. */
 const DIAL_AGAIN = { minMs: 250, maxMs: 2_000 }
 
@@ -22,6 +24,8 @@ export interface CheckedConnection {
 
 export interface RedialsInit<C extends CheckedConnection> {
   readonly clock: Clock
+  /** Returns the connected peers. */
+  readonly peers: () => PeerId[]
   /** Returns the connections to a peer whose silence can be measured. */
   readonly connections: (peer: PeerId) => C[]
   /** Returns whether requests wait on this connection, and the peer would show that it is receiving them. */
@@ -48,9 +52,25 @@ export class Redials<C extends CheckedConnection> {
   /** Call it every `intervalMs` while a caller waits at a peer. */
   watch (peer: PeerId, intervalMs: number): void {
     const { connections, isAwaited } = this.init
-    const key = peer.toString()
     const silent = connections(peer).find(connection => connection.update(intervalMs).quietMs >= QUIET_MS && isAwaited(connection))
-    if (silent === undefined || this.#stopping.signal.aborted) return
+    if (silent !== undefined) this.#begin(peer, silent, true)
+  }
+
+  stop (): void { this.#stopping.abort(new ClosedError('The node is stopping')) }
+
+  /** If this node's own address has changed, all its connections are dead. A caller would otherwise find that out at one peer after another. */
+  #checkAll (): void {
+    const { peers, connections, isAwaited } = this.init
+    for (const peer of peers()) {
+      const used = connections(peer).find(isAwaited)
+      if (used !== undefined) this.#begin(peer, used, false)
+    }
+  }
+
+  /** `isFirst`: the check is due to this connection's own silence, and not to that of another one. */
+  #begin (peer: PeerId, silent: C, isFirst: boolean): void {
+    if (this.#stopping.signal.aborted) return
+    const key = peer.toString()
     const check = this.#checks.get(key)
     if (check !== undefined) {
       check.isWanted = true
@@ -58,22 +78,20 @@ export class Redials<C extends CheckedConnection> {
     }
     const begun = { isWanted: true }
     this.#checks.set(key, begun)
-    this.#check(peer, silent, begun)
+    this.#check(peer, silent, begun, isFirst)
       .catch(() => { /* The connection has responded or closed, or the node is stopping. */ })
       .finally(() => { this.#checks.delete(key) })
   }
 
-  stop (): void { this.#stopping.abort(new ClosedError('The node is stopping')) }
-
-  async #check (peer: PeerId, silent: C, check: { isWanted: boolean }): Promise<void> {
+  async #check (peer: PeerId, silent: C, check: { isWanted: boolean }, isFirst: boolean): Promise<void> {
     const { clock, connections, isAwaited, dial, abandon } = this.init
     const ended = new AbortController()
     using limit = new LinkedSignal([this.#stopping.signal, ended.signal])
     const { signal } = limit
     const isSilent = silent.silenceFromNow()
     const probing = silent.probe().then(() => { ended.abort() })
-    const staysSilent = async (): Promise<boolean> => {
-      await untilSettled(clock, ANSWER_MS, probing)
+    const staysSilent = async (ms: number): Promise<boolean> => {
+      await untilSettled(clock, ms, probing)
       // After a pause of this process, timers fire before the sockets are read.
       await nextTurn(clock)
       return !signal.aborted && isSilent() && isAwaited(silent)
@@ -82,15 +100,18 @@ export class Redials<C extends CheckedConnection> {
     const all = connections(peer).map(connection => ({ connection, isSilent: connection.silenceFromNow() }))
     let isAlive = false
     for (const { connection } of all) void connection.probe().then(hasResponded => { isAlive ||= hasResponded })
-    if (!await staysSilent()) return
+    if (!await staysSilent(isFirst ? ANSWER_MS : SUSPECT_ANSWER_MS)) return
     for (let failures = 0; !isAlive; failures++) {
       if (!check.isWanted) return
       check.isWanted = false
-      if (await dial(peer, signal).then(() => true, () => false)) break
+      if (await dial(peer, signal).then(() => true, () => false)) {
+        if (isFirst && isSilent()) this.#checkAll()
+        break
+      }
       await pause(clock, backoffMs(failures, DIAL_AGAIN), signal)
       if (!isSilent()) return
     }
-    if (!await staysSilent()) return
+    if (!await staysSilent(ANSWER_MS)) return
     for (const { connection, isSilent } of all) if (isSilent()) abandon(connection)
   }
 }

@@ -47,9 +47,9 @@ class Scene {
   readonly clock = new ManualClock()
   readonly first = new FakeConnection(this)
   readonly connections = [this.first]
-  readonly stream = { unconfirmedBytes: 0 }
+  stream: { unconfirmedBytes: number } | undefined = { unconfirmedBytes: 0 }
   readonly redials = redialsOf({
-    clock: this.clock, log: () => {}, streams: { opened: () => this.stream },
+    clock: this.clock, log: () => {}, streams: { opened: () => this.stream }, connectionManager: { getConnections: () => this.connections },
     dialer: { getConnections: () => this.connections, openAnother: async (_: unknown, { signal }: { signal: AbortSignal }) => { await this.#dial(signal) } }
   } as unknown as Libp2pRedialsInit)
 
@@ -79,6 +79,15 @@ describe('Redials', () => {
   it('ends a silent connection once the peer responds on a new one', async () => {
     const scene = new Scene()
     scene.first.isDead = true
+    await scene.wait(3_500)
+    expect(scene.states).toEqual(['aborted', 'open'])
+  })
+
+  it('ends a silent connection on which the command stream is still being opened', async () => {
+    const scene = new Scene()
+    scene.first.isDead = true
+    scene.first.timeline.open = -1
+    scene.stream = undefined
     await scene.wait(3_500)
     expect(scene.states).toEqual(['aborted', 'open'])
   })
@@ -116,7 +125,7 @@ describe('Redials', () => {
 
   it.each([
     ['sends signs of life', (scene: Scene) => { scene.first.receive() }],
-    ['is too old for them, and gets an upload', (scene: Scene) => { scene.stream.unconfirmedBytes = 200_000 }]
+    ['is too old for them, and gets an upload', (scene: Scene) => { scene.stream = { unconfirmedBytes: 200_000 } }]
   ])('does not dial a peer that %s', async (_, onLook) => {
     const scene = new Scene()
     scene.first.isDead = true

@@ -91,7 +91,7 @@ export class Libp2pNetwork implements NodeNetwork {
     }
     const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
     const self = { peer: peerId.toString() }
-    const redials = this.#redials = redialsOf({ dialer, streams: connections, clock, log })
+    const redials = this.#redials = redialsOf({ dialer, connectionManager: components.connectionManager, streams: connections, clock, log })
     const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, {
       checkSilent: peer => this.idle?.checkSilent(peer),
       received: peer => dialer.getConnections(peer).reduce((sum, connection) => sum + (bytesReceived(connection) ?? 0), 0),

@@ -200,6 +200,8 @@ export class LeaderRoute {
       if (result !== undefined) return result
       this.check()
       if (clock.now() >= endsAt) throw late()
+      // A read waits on a link, and not for a request. But that link too may have died with this node's address.
+      if (this.#leader !== undefined) this.init.node.port.watch?.probeSoon(this.#leader)
       if (!isLosing) check?.()
     }
   }
