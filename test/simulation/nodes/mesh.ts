@@ -1,5 +1,6 @@
 import { Routers } from './routers.js'
 import type { SimNode } from './sim-node.js'
+import type { Sockets } from './sockets.js'
 import type { NetworkPlan } from './plan.js'
 import type { Random } from '../random.js'
 import type { Scheduler } from '../scheduler.js'
@@ -24,6 +25,8 @@ export class Mesh {
   healed = false
   /** Time without messages after which both ends close a link. */
   silenceMs = 1_500
+  /** If set, requests and frames use connections, on which nothing is lost, repeated or reordered. */
+  sockets: Sockets | undefined
 
   constructor (private readonly scheduler: Scheduler, private readonly random: Random, private readonly plan: NetworkPlan, private readonly nodes: () => readonly SimNode[]) {}
 
@@ -37,6 +40,8 @@ export class Mesh {
 
   /** Returns whether a cut is noticed at once, because connections are refused or reset. */
   isLoud (a: SimNode, b: SimNode): boolean { return !b.up || this.apart(a, b) || this.cut.get(way(a, b)) === 'loud' || this.cut.get(way(b, a)) === 'loud' }
+
+  isCut (a: SimNode, b: SimNode): boolean { return this.cut.has(way(a, b)) }
 
   linked (a: SimNode, b: SimNode): boolean { return this.links.get(pair(a, b))?.up === true }
 
@@ -57,8 +62,12 @@ export class Mesh {
   /**
    * Delivers a message. Messages in each direction and lane keep their order, like in a stream, unless the plan reorders or repeats them.
    */
-  carry (a: SimNode, b: SimNode, lane: string, arrive: () => void): void {
-    const { random, plan } = this
+  carry (a: SimNode, b: SimNode, lane: string, arrive: () => void, bytes: () => number): void {
+    const { random, plan, sockets } = this
+    if (sockets !== undefined) {
+      if (this.linked(a, b)) sockets.of(a, b).at(0)?.send(lane, bytes(), () => { if (this.linked(a, b)) arrive() })
+      return
+    }
     if (!this.linked(a, b) || !this.open(a, b) || (!this.healed && random.chance(plan.loss))) return
     const copies = !this.healed && random.chance(plan.duplicate) ? 2 : 1
     const key = `${way(a, b)} ${lane}`
@@ -138,6 +147,8 @@ export class Mesh {
     this.scheduler.after(this.delay(a, b) + this.random.int(1, 20), () => {
       link.dialling = false
       if (link.up || a.network.isClosed || b.network.isClosed || !this.reachable(a, b) || (!a.wants(b) && !b.wants(a))) return
+      if (this.sockets?.mayLink(a, b) === false) return
+      this.sockets?.link(a, b)
       link.up = true
       this.tell(a, b, 'onPeerUp')
     })

@@ -4,6 +4,13 @@ import type { World } from './world.js'
 import type { SnapshotChunk } from '../../../src/storage/index.js'
 import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../../../src/wire/index.js'
 
+const MESSAGE_BYTES = 40
+
+function bytesOf ({ messages }: GroupFrame): number {
+  const entries = messages.flatMap(message => message.type === 'append' ? message.entries : [])
+  return entries.reduce((sum, { data }) => sum + MESSAGE_BYTES + (data?.byteLength ?? 0), MESSAGE_BYTES * messages.length)
+}
+
 /** The Raft links of a node. Replaces LinkManager. */
 export class SimNetwork implements Network {
   handler: NetworkHandler | undefined
@@ -42,7 +49,7 @@ export class SimNetwork implements Network {
     world.watch.sent(node, frame)
     world.nemesis.foreigner.heard(frame)
     const lane = frame.messages.some(m => m.type === 'append') ? 'log' : 'control'
-    world.mesh.carry(node, to, lane, () => { to.network.handler?.onFrame(frame) })
+    world.mesh.carry(node, to, lane, () => { to.network.handler?.onFrame(frame) }, () => bytesOf(frame))
   }
 
   async sendSnapshot (offer: SnapshotOffer, chunks: (from: number) => AsyncIterable<SnapshotChunk>, { signal }: { signal: AbortSignal }): Promise<void> {

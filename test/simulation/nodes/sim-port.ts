@@ -1,4 +1,5 @@
-import { errorFromWire } from '../../../src/errors.js'
+import { asReceived, settleWith } from './sim-messages.js'
+import { SocketStreams } from './socket-port.js'
 import { serve } from '../../../src/node/member/requests/command-handlers.js'
 import { AddressKeeper } from '../../../src/net/peers/address-keeper.js'
 import { DhtRouting } from '../../../src/net/dht/dht-routing.js'
@@ -14,13 +15,17 @@ import type { NodeNetwork } from '../../../src/node/service/assemble-node.js'
 import type { RequestLimits } from '../../../src/wire/command/command-connection.js'
 import type { CommandConnection, CommandConnections, RequestBody, Response } from '../../../src/wire/index.js'
 
-/** Returns the network of a process. It has the port of a real node, with its windows for writes. Its connections count as always open. */
+/**
+ * Returns the network of a process. It has the port of a real node, with its windows for writes. In a world without sockets, its connections
+ * count as always open.
+ */
 export function simulatedNetwork (world: World, node: SimNode, components: RaftComponents, deadlines: Deadlines): NodeNetwork {
   const { network: links, alive: life } = node
-  const { routers } = world.mesh
+  const { routers, sockets } = world.mesh
   const byPeer = new Map<string, SimConnection>()
   const opened = (peer: string): unknown => byPeer.get(peer) ?? byPeer.set(peer, new SimConnection(world, node, peer)).get(peer)
-  const connections = { opened } as unknown as CommandConnections
+  const streams = sockets === undefined ? undefined : new SocketStreams(sockets, node)
+  const connections = (streams ?? { opened }) as unknown as CommandConnections
   const log = components.logger.forComponent('raft')
   const addresses = new AddressKeeper(components, life.clock, log)
   const routing = new DhtRouting({ components, addresses, clock: life.clock, kad: undefined, peers: undefined, bootstrapPeers: () => [], log, warn: () => {} })
@@ -29,7 +34,7 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
     links,
     port: new CommandStreams(
       connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.shared, body, { peer: node.peer }),
-      namespace => node.hosts.get(namespace)?.options.keys
+      namespace => node.hosts.get(namespace)?.options.keys, streams
     ),
     addresses,
     routing,
@@ -125,15 +130,4 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
         (error: unknown) => { back({ id: 1, failure: failureOf(error) }) })
     })
   }
-}
-
-/** Copies the command of a write, because its sender frees it after the response. */
-function asReceived (body: RequestBody): RequestBody {
-  return body.propose === undefined ? body : { ...body, propose: { ...body.propose, command: new Uint8Array(body.propose.command) } }
-}
-
-function settleWith (answer: Response, resolve: (response: Response) => void, reject: (error: Error) => void): void {
-  const { failure } = answer
-  if (failure === undefined) resolve(answer)
-  else reject(errorFromWire(failure.name, failure.message, failure.leader, failure))
 }

@@ -7,6 +7,8 @@ export interface Roles { readonly leader: SimNode, readonly caller: SimNode, rea
 export interface Fault {
   /** Runs before the clients are opened. */
   readonly prepare?: (stage: Stage, roles: Roles) => void
+  /** Time in ms for which the callers have no network. They may pause for that much longer. */
+  readonly gapMs?: number
   readonly strike: (stage: Stage, roles: Roles) => void
 }
 
@@ -43,4 +45,19 @@ export const faults: Record<string, Fault> = {
   'a follower is cut off from the members': { strike: (stage, { other }) => { stage.cut(other, stage.members) } },
   'a member is killed while it forwards': whileForwarding((_, node) => { node.crash() }),
   'a member freezes while it forwards': whileForwarding(freeze)
+}
+
+const GAP_MS = 2_000
+
+function moving (choose: (stage: Stage, roles: Roles) => readonly SimNode[], gapMs: number): Fault {
+  return { gapMs, strike: (stage, roles) => { for (const node of choose(stage, roles)) stage.sockets.move(node, gapMs) } }
+}
+
+/** The faults that need a stage with sockets. */
+export const moves: Record<string, Fault> = {
+  'the addresses of the clients change': moving(stage => stage.outsiders, GAP_MS),
+  'the addresses of the clients change without a gap': moving(stage => stage.outsiders, 0),
+  'the address of the calling member changes': moving((_, { caller }) => [caller], GAP_MS),
+  'the address of another follower changes': { ...moving((_, { other }) => [other], GAP_MS), gapMs: 0 },
+  'the address of the leader changes': { ...moving((_, { leader }) => [leader], GAP_MS), gapMs: 0 }
 }

@@ -1,13 +1,6 @@
 import { expect, it } from 'vitest'
 import { faults } from './faults.js'
-import { cells, groups, problemsOf } from './trial.js'
-import type { Trial } from './trial.js'
-
-/** Keeps every nth cell, and other ones in each turn. The long test runs them all. */
-function share (trials: readonly Trial[], every: number, turn: number): Trial[] {
-  return trials.map(trial => ({ ...trial, cells: trial.cells.filter(cell => (cells.indexOf(cell) + turn) % every === 0) }))
-    .filter(trial => trial.cells.length > 0)
-}
+import { groups, problemsOf, share } from './trial.js'
 
 it.each(Object.keys(faults).map((fault, turn) => [fault, turn] as const))('callers go on after one election if %s', async (fault, turn) => {
   expect(await problemsOf([...share(groups.busy(fault, 1), 5, turn), ...share(groups.quiet(fault, 1), 11, turn)])).toEqual([])

@@ -1,6 +1,7 @@
 import { planOf } from '../everyday/setting.js'
 import { findingClient } from '../finding-client.js'
 import { POOL, PoolWorld } from '../pool/pool-world.js'
+import { Sockets } from '../sockets.js'
 import { namespace } from '../triangle.js'
 import { World } from '../world.js'
 import type { SimNode } from '../sim-node.js'
@@ -23,6 +24,7 @@ export abstract class Stage {
   constructor (readonly world: World, private readonly namespace: string) { world.mesh.silenceMs = DEAD_LINK_MS }
 
   get now (): number { return this.world.scheduler.now }
+  get sockets (): Sockets { return this.world.mesh.sockets as Sockets }
   get members (): SimNode[] { return this.world.nodes.filter(node => node.hosts.has(this.namespace)) }
   get outsiders (): SimNode[] { return this.world.nodes.filter(node => !node.hosts.has(this.namespace)) }
   get followers (): SimNode[] { return this.members.filter(node => node !== this.leader) }
@@ -52,10 +54,12 @@ export abstract class Stage {
 }
 
 export class GroupStage extends Stage {
-  constructor (seed: number, { clients = 1, namespaces = 1, hasMachine = false } = {}) {
-    const plans = Array.from({ length: namespaces }, (_, i) => ({ ...namespace, name: `/raft/n${i}`, group: `/raft/n${i}` }))
-    const plan = { ...planOf({ nodes: 3 }), ...CALM, clients, meetAfterMs: undefined, namespaces: plans }
+  constructor (seed: number, { nodes = 3, clients = 1, namespaces = 1, hasMachine = false, hasSockets = false } = {}) {
+    const founders = Array.from({ length: nodes }, (_, i) => i)
+    const plans = Array.from({ length: namespaces }, (_, i) => ({ ...namespace, founders, name: `/raft/n${i}`, group: `/raft/n${i}` }))
+    const plan = { ...planOf({ nodes }), ...CALM, clients, meetAfterMs: undefined, namespaces: plans }
     super(new World(seed, { plan, unchecked: true }), plans[0].name)
+    if (hasSockets) this.world.mesh.sockets = new Sockets(this.world)
     this.world.found()
     for (const node of this.world.nodes) {
       node.joinWith = hasMachine ? { machine: new Counters() } : {}

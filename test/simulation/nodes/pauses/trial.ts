@@ -1,10 +1,11 @@
-import { faults } from './faults.js'
+import { faults, moves } from './faults.js'
 import { GroupStage, PoolStage } from './stage.js'
 import { calls, uses } from './uses.js'
 import { inMacrotask } from '../drain.js'
 import { timeLimit } from '../../../../src/base/async/signals.js'
 import type { Stage } from './stage.js'
 import type { Step, UseName } from './uses.js'
+import type { Rates } from '../sockets.js'
 import type { SimNode } from '../sim-node.js'
 
 const MAX_PAUSE_MS = 4_000
@@ -28,29 +29,34 @@ export interface Trial {
   /** True: the callers rest until the fault. */
   readonly isQuiet?: boolean
   readonly isPool?: boolean
+  /** Gives the stage sockets, and the callers' nodes these rates. */
+  readonly rates?: Rates
 }
 
 export interface Finding { readonly cell: string, readonly pauseMs: number, readonly rounds: number, readonly problems: readonly string[] }
 
 /** Runs the uses through one fault. Each client has a node of its own, so that it learns nothing from the others. */
-export function runTrial ({ seed, fault, cells, isQuiet = false, isPool = false }: Trial): Finding[] {
+export function runTrial ({ seed, fault, cells, isQuiet = false, isPool = false, rates }: Trial): Finding[] {
   const clients = cells.filter(({ place }) => place === 'client')
-  const stage: Stage = isPool ? new PoolStage(seed) : new GroupStage(seed, { clients: clients.length, hasMachine: cells[0].use === 'apply' })
+  const { prepare, strike, gapMs = 0 } = faults[fault] ?? moves[fault]
+  const options = { clients: clients.length, hasMachine: cells[0].use === 'apply', hasSockets: rates !== undefined }
+  const stage: Stage = isPool ? new PoolStage(seed) : new GroupStage(seed, options)
   const { leader, followers: [caller, other], outsiders, world: { random } } = stage
   const roles = { leader, caller, other }
   const loops = cells.map(cell => new Loop(stage, cell, cell.place === 'member' ? caller : outsiders[clients.indexOf(cell) % outsiders.length]))
-  faults[fault].prepare?.(stage, roles)
+  if (rates !== undefined) for (const node of [caller, ...outsiders]) stage.sockets.limit(node, rates)
+  prepare?.(stage, roles)
   stage.await('the uses begin', async () => await Promise.all(loops.map(async loop => { await loop.prepare(caller) })))
   stage.pass(isQuiet ? random.int(4_000, 7_000) : 0)
   const faultInMs = isQuiet ? 0 : random.int(1_000, 3_000)
   const term = stage.term(leader)
   const ended = Promise.all(loops.map(async loop => { await loop.run(stage.now + faultInMs) }))
   stage.pass(faultInMs)
-  faults[fault].strike(stage, roles)
+  strike(stage, roles)
   stage.await(`${loops[0].name} ends`, async () => await ended)
   const rounds = stage.term(stage.leader) - term
   return loops.map(({ name, pauseMs, problems }) => {
-    if (pauseMs > MAX_PAUSE_MS + Math.max(0, rounds - 1) * ROUND_MS) problems.add(`paused for ${Math.round(pauseMs)} ms`)
+    if (pauseMs > gapMs + MAX_PAUSE_MS + Math.max(0, rounds - 1) * ROUND_MS) problems.add(`paused for ${Math.round(pauseMs)} ms`)
     return { cell: name, pauseMs, rounds, problems: [...problems].map(problem => `${name}, seed ${seed}: ${problem}`) }
   })
 }
@@ -119,6 +125,19 @@ export const groups: Record<string, (fault: string, seed: number) => Trial[]> = 
   quiet: (fault, seed) => cells.map((cell, i) => ({ seed: seed * 100 + i, fault, cells: [cell], isQuiet: true })),
   // A node that reaches only one other is no healthy part of a pool.
   pool: (fault, seed) => faults[fault].prepare === undefined ? [{ seed, fault, cells: ofStore, isPool: true }] : []
+}
+
+/** Keeps every nth cell, and other ones in each turn. The long test runs them all. */
+export function share (trials: readonly Trial[], every: number, turn: number): Trial[] {
+  return trials.map(trial => ({ ...trial, cells: trial.cells.filter(cell => (cells.indexOf(cell) + turn) % every === 0) }))
+    .filter(trial => trial.cells.length > 0)
+}
+
+const RATES: readonly Rates[] = [{}, { up: 500, down: 8_000 }, { up: 1_000, down: 1_000 }, { up: 8_000, down: 500 }]
+
+/** Returns the trials on a stage with sockets. The seed chooses the rates. */
+export function withSockets (trials: readonly Trial[]): Trial[] {
+  return trials.map(trial => ({ ...trial, rates: RATES[trial.seed % RATES.length] }))
 }
 
 export async function problemsOf (trials: readonly Trial[]): Promise<string[]> {

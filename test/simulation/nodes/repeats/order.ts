@@ -75,7 +75,7 @@ export class OrderWorld extends World {
     return events.findLastIndex(event => Buffer.from(event.type === 'put' ? event.row.key : event.key).includes(part))
   }
 
-  private strike (leader: SimNode, failure: Failure): void {
+  protected strike (leader: SimNode, failure: Failure): void {
     const cut = (others: readonly SimNode[]): void => {
       for (const other of others) for (const [a, b] of [[leader, other], [other, leader]]) this.mesh.cutWay(a, b, true)
     }
