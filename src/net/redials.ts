@@ -58,7 +58,7 @@ export class Redials<C extends CheckedConnection> {
 
   stop (): void { this.#stopping.abort(new ClosedError('The node is stopping')) }
 
-  /** If this node's own address has changed, all its connections are dead. A caller would otherwise find that out at one peer after another. */
+  /** If this node's own address has changed, all its connections are dead. A caller would otherwise wait at each in turn. */
   #checkAll (): void {
     const { peers, connections, isAwaited } = this.init
     for (const peer of peers()) {
