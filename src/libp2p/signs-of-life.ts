@@ -11,7 +11,7 @@ import type { Connection, Libp2pEvents, TypedEventTarget } from '@libp2p/interfa
 export const SEGMENT_BYTES = 500
 /** Time between two checks while a long message arrives, in ms. The socket is then silent for at most twice as long. */
 const CHECK_MS = 250
-/** A window update of 0 bytes for the last possible stream. Every implementation of yamux ignores it, and sends no response. */
+/** A window update of 0 bytes for the last possible stream. yamux drops a frame for an unknown stream, and sends no response. */
 const SIGN = { type: 1, flag: 0, streamID: 0xffff_ffff, length: 0 }
 
 const watched = new WeakSet<Socket>()
