@@ -1,8 +1,8 @@
 /** What the failure of an attempt means. Its outcome is a field of the error, and all else is in this table. */
 import {
   BusyError, ClosedError, DiskFullError, EncryptionKeyError, factsOf, ForeignClusterError, GroupFailedError, InvalidArgumentError, isError,
-  LeaseNotFoundError, MembershipError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError,
-  StoreCorruptError, StoreIOError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
+  LeaseLostError, LeaseNotFoundError, MembershipError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError,
+  RaftMeshError, StoreCorruptError, StoreIOError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
 import { CutOffError, HandleClosedError, NoPeerError, NotMemberError, RequestLostError, UnreachableError } from './request-errors.js'
 
@@ -95,6 +95,10 @@ export function meaningOf (error: unknown): Meaning {
 
 /** Returns whether a retry may help: the group has no leader for a while, the member has just left the group, or the response was lost. */
 export const isTransient = (error: unknown): error is RaftMeshError => meaningOf(error).isTransient
+
+/** Returns whether a wait for a lock or a leadership has failed only because the group was out of reach, so that it may begin again. */
+export const isOutage = (error: unknown): error is RaftMeshError =>
+  error instanceof LeaseLostError || error instanceof LeaseNotFoundError || isTransient(error)
 
 /** Returns whether a client should prefer other members to the one that has failed like this. */
 export function blamesPeer (error: unknown): boolean {

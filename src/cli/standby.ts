@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { LeaseLostError } from '../errors.js'
 import { backoffMs } from '../base/async/backoff.js'
-import { isTransient } from '../base/failures.js'
+import { isOutage } from '../base/failures.js'
 import { warningLine } from './output.js'
 import type { DataContext } from './command.js'
 
@@ -14,7 +13,7 @@ export async function throughOutages<T> (goal: string, wait: () => Promise<T>, {
     try {
       return await wait()
     } catch (error) {
-      if (signal.aborted || !(error instanceof LeaseLostError || isTransient(error))) throw error
+      if (signal.aborted || !isOutage(error)) throw error
       if (!reported.has(error.name)) output.err(warningLine(`still waiting ${goal}, after: ${error.message}`, json))
       reported.add(error.name)
     }

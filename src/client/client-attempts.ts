@@ -54,7 +54,9 @@ export class ClientAttempts {
       throw new NoLeaderError(`Another group claims to replace this client's group of ${namespace}, and the client is ` +
         'asking its members: try again')
     }
-    const peer = this.search.pick(options) ?? await this.search.find(remainingMs, signal, at)
+    const known = this.search.pick(options)
+    if (known === undefined || group.id === undefined) copies?.holdLater()
+    const peer = known ?? await this.search.find(remainingMs, signal, at)
     if (group.id === undefined) {
       await this.meetGroup(peer, Math.min(remainingMs, attemptMs), options)
       return await this.attempt(sending, endsAt - clock.now())
@@ -117,7 +119,7 @@ export class ClientAttempts {
     const writeMs = once === undefined ? options.attemptMs ?? Infinity : Infinity
     const timeoutMs = Math.min(remainingMs, write ? writeMs : readMs)
     const body: RequestBody = { namespace, clusterId: group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action }
-    if (once !== undefined) body.propose = { ...action.propose as Propose, once }
+    if (once !== undefined) body.propose = { ...action.propose as Propose, once, round: this.sender.order.round }
     if (accessToken !== undefined) body.accessToken = accessToken
     const limits = { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), downloadMs: write ? timeoutMs : remainingMs, signal, keys }
     const sent = this.#send(sending, peer, body, limits)

@@ -24,6 +24,8 @@ export interface RequestOptions {
   readonly arrivedIn?: string | undefined
   /** The id with which the write of a peer has come. */
   readonly once?: WriteId | undefined
+  /** See `Propose.round` in command.proto. An intermediary passes it on. */
+  readonly round?: number | undefined
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   /** False: reject with `NotLeaderError` on a follower, and forward nothing. */

@@ -29,6 +29,9 @@ export class WriteSender {
   nextId (): string { return (this.#prefix ??= this.node.newId()) + (this.#count++).toString(36) }
 }
 
+/** Returns the part of an id that all writes of a sender share. */
+export const senderOfId = (id: string): string => id.slice(0, 16)
+
 /** Where a copy goes. `committed`: an index that this group has committed. Without it, a new write gets no id. */
 export interface Destination { readonly peer: string, readonly clusterId: string | undefined, readonly committed: number | undefined }
 
@@ -55,11 +58,16 @@ export class RepeatedWrite implements OrderedWrite {
   /** The id of the latest copy. */
   get id (): WriteId | undefined { return this.#id }
 
+  get round (): number { return this.sender.order.round }
+
   /** Whether the next copy needs a recent `Destination.committed`. */
   get needsIndex (): boolean { return this.given === undefined && this.#doubts.length === 0 && !this.#isIdRefused }
 
   /** Returns whether the next copy must wait for its {@link turn}. Choose the peer again afterwards. */
   mustWait (peer: string): boolean { return this.sender.order.mustWait(this, peer) }
+
+  /** Call it before an attempt waits for a peer. Later writes may find one at once, and must not pass. */
+  holdLater (): void { this.sender.order.delayed(this) }
 
   /** `ms`: the time that the write has left. */
   async turn (ms: number, signal: AbortSignal | undefined): Promise<void> {
@@ -89,7 +97,7 @@ export class RepeatedWrite implements OrderedWrite {
   /** Call it with the error of each attempt. Returns the error for the retry loop. */
   failed (error: unknown): unknown {
     if (!this.#isAwaited) {
-      if (isTransient(error)) this.sender.order.delayed(this)
+      if (isTransient(error)) this.holdLater()
       return error
     }
     const isIdRefusal = this.needsIndex && refusesId(error)

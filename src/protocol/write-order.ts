@@ -15,9 +15,13 @@ export class WriteOrder {
   #peer: string | undefined
   #awaited = 0
   #failure: Error | undefined
+  #round = 0
 
   /** The latest failure, until a peer serves a write again. */
   get failure (): Error | undefined { return this.#failure }
+
+  /** See `Propose.round` in command.proto. */
+  get round (): number { return this.#round }
 
   get isEmpty (): boolean { return this.#open.size === 0 }
 
@@ -41,13 +45,15 @@ export class WriteOrder {
   /** The wait for a copy has ended. `failure`: its peer cannot serve writes now. */
   returned (write: OrderedWrite, failure?: Error): void {
     this.#awaited--
-    if (failure !== undefined) this.#holdAll()
-    else if (this.#first === write) this.#release(write)
+    if (failure !== undefined) {
+      this.#round = (this.#round + 1) >>> 0
+      this.#holdAll()
+    } else if (this.#first === write) this.#release(write)
     else return
     this.#failure = failure
   }
 
-  /** An attempt has failed before its copy left. Later writes must not pass during the pause that follows. */
+  /** An attempt waits or has failed before its copy left. Later writes must not pass meanwhile. */
   delayed (write: OrderedWrite): void { if (this.#open.has(write)) this.#holdAll() }
 
   remove (write: OrderedWrite): void {

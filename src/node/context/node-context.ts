@@ -16,6 +16,7 @@ import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { RaftComponents } from '../../net/peers/raft-components.js'
 import type { Silences } from '../../net/peers/silences.js'
 import type { ProcessPauses } from './process-pauses.js'
+import type { ReturnedWrites } from './returned-writes.js'
 import type { WriteMemory } from './write-memory.js'
 import type { Scrubs } from './scrubs.js'
 import type { StopWindow } from './stop-window.js'
@@ -112,6 +113,7 @@ export interface NodeContext {
   /** Limits the memory of the key-value machines of all namespaces together. */
   readonly kvBudgets: KvBudgets
   readonly writeMemory: WriteMemory
+  readonly returnedWrites: ReturnedWrites
   readonly active: ActiveNamespaces
   readonly openings: Openings
   /** Lets the namespaces of this node form a few at a time. */

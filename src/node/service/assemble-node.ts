@@ -14,6 +14,7 @@ import { AddressBook } from '../../net/peers/address-book.js'
 import { OutageNotice } from '../../base/outage-notice.js'
 import { FormingNotice } from '../../net/peers/forming-notice.js'
 import { ActiveNamespaces } from '../context/active-namespaces.js'
+import { ReturnedWrites } from '../context/returned-writes.js'
 import { Openings } from '../context/openings.js'
 import { JoinLimit } from '../context/join-limit.js'
 import { NodeNames } from '../../net/peers/node-names.js'
@@ -155,6 +156,7 @@ export class AssembledNode {
         warn(message, 'waiting')
       }),
       kvBudgets: new KvBudgets(inner.kv),
+      returnedWrites: new ReturnedWrites(),
       writeMemory: new WriteMemory(clock, inner.writes),
       backupReceivers: new Map(),
       forming: new FormingSlots(clock, rendezvous, scheduler),

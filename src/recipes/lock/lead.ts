@@ -1,11 +1,11 @@
-import { isError, LeaseLostError, LeaseNotFoundError, messageOf } from '../../errors.js'
+import { isError, LeaseLostError, messageOf } from '../../errors.js'
 import { Backoff } from '../../base/async/backoff.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { logFailure } from '../../base/log.js'
 import { counted } from '../shared/running-work.js'
 import { SLOW_END_MS, warnOfSlowEnd } from '../shared/slow-end.js'
 import { retryForRoom, slowDown } from '../shared/waiting.js'
-import { isTransient } from '../../base/failures.js'
+import { isOutage } from '../../base/failures.js'
 import type { Ticket } from './ticket.js'
 import type { RecipeContext } from '../shared/context.js'
 
@@ -70,5 +70,3 @@ async function serve (context: RecipeContext, { name, handler }: Candidate, tick
     await ticket.giveUp()
   }
 }
-
-const isOutage = (error: unknown): boolean => error instanceof LeaseLostError || error instanceof LeaseNotFoundError || isTransient(error)

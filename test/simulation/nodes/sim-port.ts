@@ -57,6 +57,9 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
   /** Resets the requests that a silent cut has swallowed. A stream has no gaps, so they end when a later response arrives. */
   private readonly swallowed: Array<(sent: boolean) => void> = []
 
+  /** If requests keep their order, none arrives behind a gap, and all end together with their stream. */
+  private stream = { hasGap: false, waits: new Set<() => void>() }
+
   constructor (private readonly world: World, private readonly node: SimNode, private readonly peer: string) {}
 
   async request (body: RequestBody, { timeout, signal, keys }: RequestLimits = {}): Promise<Response> {
@@ -65,15 +68,18 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
     if (to === undefined) throw new RequestLostError(`${peer} is no node`, false)
     const life = node.alive
     return await new Promise<Response>((resolve, reject) => {
+      const { stream } = this
       let over = false
       const end = (settle: () => void): void => {
         if (over) return
         over = true
         timer?.cancel()
+        stream.waits.delete(onReset)
         signal?.removeEventListener('abort', onAbort)
         settle()
       }
       const lose = (sent: boolean, why: string): void => { end(() => { reject(new RequestLostError(`${node.name} to ${to.name}: ${why}`, sent)) }) }
+      const onReset = (): void => { lose(true, 'the connection was reset') }
       const onAbort = (): void => { lose(true, 'given up by its caller') }
       const timer = timeout === undefined ? undefined : life.clock.setTimer(timeout.ms, () => { lose(true, 'no answer in time') })
       if (signal?.aborted === true) {
@@ -81,8 +87,16 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
         return
       }
       signal?.addEventListener('abort', onAbort)
-      const reset = (sent: boolean): void => { life.after(world.mesh.delay(to, node), () => { lose(sent, 'the connection was reset') }) }
+      if (world.plan.network.ordersRequests === true) stream.waits.add(onReset)
+      const reset = (sent: boolean): void => {
+        life.after(world.mesh.delay(to, node), () => {
+          if (this.stream === stream) this.stream = { hasGap: false, waits: new Set() }
+          lose(sent, 'the connection was reset')
+          for (const endWait of stream.waits) endWait()
+        })
+      }
       if (!world.mesh.open(node, to)) {
+        stream.hasGap = true
         // In a silent cut, there is never a response.
         if (world.mesh.isLoud(node, to)) reset(false)
         else this.swallowed.push(reset)
@@ -97,7 +111,7 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
   }
 
   private deliver (to: SimNode, body: RequestBody, keys: KeyRing | undefined, reset: (sent: boolean) => void, answered: (answer: Response) => void): void {
-    const { node, world } = this
+    const { node, world, stream } = this
     const there = to.alive
     const back = (answer: Response): void => {
       release()
@@ -110,9 +124,15 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
     const release = there.onDeath(() => { reset(true) })
     there.after(world.mesh.requestDelay(node, to), () => {
       if (!world.mesh.open(node, to)) {
+        stream.hasGap = true
         release()
         if (world.mesh.isLoud(node, to)) reset(true)
         else this.swallowed.push(reset)
+        return
+      }
+      if (stream.hasGap && world.plan.network.ordersRequests === true) {
+        release()
+        reset(true)
         return
       }
       const host = to.hosts.get(body.namespace)

@@ -72,7 +72,7 @@ type Body<F extends Field> = NonNullable<Request[F]>
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' |
-  'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'self' | 'space'
+  'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'returnedWrites' | 'self' | 'space'
 >
 
 interface NodeCall {
@@ -285,9 +285,12 @@ export async function serve (
     return await route.serve(call, request[field])
   }
   const host = hosts.get(request.namespace)
+  const { propose } = request
+  if (propose !== undefined) node.returnedWrites.check(from.peer, propose)
   try {
     return await handleRequest(host?.member.isDeleted === true ? undefined : host, request, from)
   } catch (error) {
+    if (propose !== undefined) node.returnedWrites.failed(from.peer, propose, error)
     // A write that may have been done before the deletion keeps its outcome.
     if (!(error instanceof RaftMeshError) || error.outcome === 'unknown') throw error
     throw await isForDeleted(host, request, error, node) ? deletedError(request.namespace) : error
@@ -326,6 +329,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     asIntermediary: request.relayed === true,
     arrivedIn: member.clusterId,
     once: writeIdOf(request, peer, by),
+    round: request.propose?.round,
     needsVersion: request.propose?.needsVersion,
     signal: undefined,
     // Set for members too, because the member that gets this next may know already that the caller was removed.

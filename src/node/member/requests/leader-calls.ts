@@ -32,6 +32,7 @@ export function callLeader<T> (
   const { write, copies } = call
   const what = `${call.what} in ${namespace}`
   const endsAt = clock.now() + timeoutMs
+  const hasBegunAsLeader = member.leading
   if (signal?.aborted === true) return Promise.reject(signal.reason)
 
   const attempt = async (ms: number): Promise<T> => {
@@ -45,12 +46,13 @@ export function callLeader<T> (
     const peer = isHere ? self : asIntermediary ? leader : route.peer
     if (peer === undefined) {
       if (asIntermediary) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
+      copies?.holdLater()
       await route.whenServed(ms, options)
     } else if (copies?.mustWait(peer.toString()) === true) {
       await copies.turn(ms, signal)
     } else {
-      // A leader needs no id for a new write, because its own log tells it the outcome.
-      const committed = isHere || copies === undefined ? undefined : committedIndexOf(init)
+      // A leader needs no id for a new write, because its own log tells it the outcome. A follower's write needs one to keep its place.
+      const committed = (isHere && hasBegunAsLeader) || copies === undefined ? undefined : committedIndexOf(init)
       const once = copies?.begin({ peer: peer.toString(), clusterId: member.clusterId, committed })
       if (isHere) {
         const late = (): Error => notSeenToCommit(what, member, options)

@@ -108,7 +108,8 @@ export class MemberWrites {
         const id = idOfCopy()
         const once = id === undefined || write.refused.length === 0 ? id : { ...id, leftOut: bothRefused(id.leftOut, write.refused) }
         const { absorbed: absorbedRevision, claims, needsVersion } = options
-        return { propose: { command: write.bytes, kv, once, absorbedRevision, needsVersion, ...claimsField(claims) } }
+        const round = once && (copies?.round ?? options.round)
+        return { propose: { command: write.bytes, kv, once, round, absorbedRevision, needsVersion, ...claimsField(claims) } }
       },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)

@@ -1,7 +1,6 @@
+import { senderOfId } from '../../../protocol/repeated-write.js'
 import type { WriteId } from '../../../wire/index.js'
 
-/** An id is the prefix of its sender, and a number that grows. Ids of any other form only take longer to check. */
-const PREFIX_LENGTH = 16
 const MAX_SENDERS = 4_096
 
 /**
@@ -19,10 +18,10 @@ export class ServedIds {
   /** Returns true only if no settled entry has this id. */
   isNew ({ id, after }: WriteId): boolean { return after >= this.after && this.#isHighest(id) }
 
-  add (id: string): void { if (this.#isHighest(id)) this.#highest.set(id.slice(0, PREFIX_LENGTH), id) }
+  add (id: string): void { if (this.#isHighest(id)) this.#highest.set(senderOfId(id), id) }
 
   #isHighest (id: string): boolean {
-    const highest = this.#highest.get(id.slice(0, PREFIX_LENGTH)) ?? ''
+    const highest = this.#highest.get(senderOfId(id)) ?? ''
     return id.length === highest.length ? id > highest : id.length > highest.length
   }
 }

@@ -2094,6 +2094,7 @@ export interface Propose {
   absorbedRevision?: number
   once?: WriteId
   needsVersion?: number
+  round?: number
 }
 
 export namespace Propose {
@@ -2134,6 +2135,11 @@ export namespace Propose {
         if (obj.needsVersion != null) {
           w.uint32(48)
           w.uint32(obj.needsVersion)
+        }
+
+        if (obj.round != null) {
+          w.uint32(56)
+          w.uint32(obj.round)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -2177,6 +2183,10 @@ export namespace Propose {
             }
             case 6: {
               obj.needsVersion = reader.uint32()
+              break
+            }
+            case 7: {
+              obj.round = reader.uint32()
               break
             }
             default: {
