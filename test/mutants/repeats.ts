@@ -35,6 +35,22 @@ export const repeats = [
       replace: 'throw error',
       caughtBy: 'repeats',
       seeds: 20
+    },
+    {
+      name: 'write-passes-waiting-one',
+      bug: 'A write passes an earlier one that still waits for a peer or a leader',
+      find: 'holdLater (): void { this.sender.order.delayed(this) }',
+      replace: 'holdLater (): void {}',
+      caughtBy: 'test/simulation/nodes/repeats/order.test.ts'
+    }
+  ]),
+  ...inFile('src/node/member/requests/command-handlers.ts', [
+    {
+      name: 'write-passes-returned-one',
+      bug: 'A member serves a write that left before its sender knew of an earlier one that was given back',
+      find: 'node.returnedWrites.check(from.peer, propose)',
+      replace: 'void propose',
+      caughtBy: 'test/simulation/nodes/repeats/order.test.ts'
     }
   ]),
   ...inFile('src/protocol/pending-write.ts', [
