@@ -57,6 +57,8 @@ export class Progress {
   next: number
   /** In `probe`: an append is in flight. The next one is sent after the reply, or after a heartbeat tick. */
   probeSent = false
+  /** That append has entries. They may take long on a slow link, so a retry does not repeat them. */
+  probeHasEntries = false
   /** First index of the {@link LogFetch} that is running. 0: none. */
   fetching = 0
   /** Tick at which a snapshot was completely sent that the member has not acknowledged yet. */
@@ -146,7 +148,7 @@ export class Progress {
     else if (this.next - 1 !== prevIndex) return false
     // The hint may be higher than `match`, because the member may have entries that are not durable yet.
     this.next = Math.max(Math.min(prevIndex, hint + 1), this.match + 1)
-    this.probeSent = false
+    this.probeSent = this.probeHasEntries = false
     return true
   }
 
@@ -195,7 +197,7 @@ export class Progress {
 
   #resetFlow (): void {
     this.inflights.reset()
-    this.probeSent = false
+    this.probeSent = this.probeHasEntries = false
     this.fetching = 0
     this.#retryDue = false
   }

@@ -88,8 +88,10 @@ export function sendCommit (s: RaftState, p: Progress): void {
 function sendAppend (s: RaftState, p: Progress, prevTerm: number, entries: readonly Entry[]): void {
   s.send({ type: 'append', from: s.id, to: p.id, term: s.term, prevIndex: p.next - 1, prevTerm, entries, commit: s.log.commit })
   p.sentCommit = s.log.commit
-  if (p.state === 'probe') p.probeSent = true
-  else if (entries.length > 0) {
+  if (p.state === 'probe') {
+    p.probeSent = true
+    p.probeHasEntries ||= entries.length > 0
+  } else if (entries.length > 0) {
     let bytes = 0
     for (let i = 0; i < entries.length; i++) bytes += entryBytes(entries[i])
     p.next += entries.length
@@ -191,8 +193,12 @@ export function onHeartbeatReply (s: RaftState, m: HeartbeatReply): void {
   if (m.read >= s.reads.fullRound && s.reads.confirmed < s.reads.fullRound) s.reads.quickest.add(m.from)
   if (!p.takeRetry()) return
   if (p.state === 'probe') {
-    p.probeSent = false
-    s.replicatePending = true
+    // An empty append gets the same answer, and follows the entries if they are still on their way.
+    const prevTerm = p.probeHasEntries ? s.log.termAt(p.next - 1) : undefined
+    if (prevTerm === undefined) {
+      p.probeSent = false
+      s.replicatePending = true
+    } else sendAppend(s, p, prevTerm, [])
   } else if (p.state === 'replicate' && p.fetching === 0) {
     // No append in flight was acknowledged for a while. If the last one was lost, nothing else would reveal it. The follower refuses an
     // empty append in that case, and the leader goes back to `probe`.

@@ -68,8 +68,8 @@ export const replication = [
     {
       name: 'probe-never-repeated',
       bug: 'A lost probe is never repeated',
-      find: "  if (p.state === 'probe') {\n    p.probeSent = false\n",
-      replace: "  if (p.state === 'probe') {\n",
+      find: 'if (!p.takeRetry()) return',
+      replace: "if (!p.takeRetry() || p.state === 'probe') return",
       caughtBy: 'core',
       seeds: 400
     }

@@ -305,6 +305,15 @@ describe('a leader', () => {
     expect(group.node('c').raft.commit).toBe(2)
   })
 
+  it('does not repeat the entries of a probe, which may still be on a slow way', () => {
+    const group = Group.of(ABC)
+    const sizes: number[] = []
+    group.drop = m => m.type === 'append' && m.to === 'c' && sizes.push(m.entries.length) > 0
+    group.elect('a').tick(6)
+    expect(sizes.length).toBeGreaterThan(2)
+    expect(sizes.filter(size => size > 0)).toEqual([1])
+  })
+
   it('does not repeat an append for each read round', () => {
     const n = leader()
     n.step(ack('b', 2, 2))
