@@ -114,7 +114,11 @@ export class Client extends AdminHandle implements ClientApi {
       whyUnserved: () => routing.report()
     }
     const sendWrite: Client['send'] = (what, command, kv, options) => this.send(what, command, kv, options)
-    this.#writes = new GatheredWrites({ ...backlog, sendWrite, onBundle: freeWhenWritten })
+    const slowPathBytes = (): number => {
+      const peer = routing.pick()
+      return (peer && init.port.slowPathBytes?.(peer)) ?? Infinity
+    }
+    this.#writes = new GatheredWrites({ ...backlog, sendWrite, slowPathBytes, onBundle: freeWhenWritten })
     this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
     // These methods need no `this`, so that a program can destructure them: `const { addVoter } = client`.
     Object.assign(this, traceCalls(this.memberChanges()))

@@ -26,10 +26,14 @@ export interface GatheredWritesInit extends BacklogContext {
   readonly sendWrite: (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions, load: Load) => Promise<Proposed>
   /** Called with each new bundle before it is sent. */
   readonly onBundle?: (bundle: Uint8Array) => void
+  /** See `CommandPort.slowPathBytes`. Other namespaces cannot pass a bundle that has begun to leave. */
+  readonly slowPathBytes?: () => number
 }
 
 /** The most bytes that a bundle adds to a command. */
 const LENGTH_BYTES = 4
+/** A bundle may have this size on the slowest path. */
+const SMALL_BUNDLE_BYTES = 16 << 10
 const PLAIN: ProposeOptions = {}
 /** Unanswered writes of a handle. The largest window has fewer requests than a member accepts from one peer. */
 const WINDOW: WindowLimits = { least: 512, first: 4_096, most: 49_152, delayMs: 200 }
@@ -59,6 +63,7 @@ export class GatheredWrites {
       clock: init.clock,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: MAX_BUNDLE_BYTES,
+      mayGrowTo: bytes => bytes <= SMALL_BUNDLE_BYTES || bytes <= (init.slowPathBytes?.() ?? Infinity),
       sendBatch: (writes, options, signal) => this.#sendTogether(writes, signal === undefined ? options : { signal, ...options }),
       givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
     })

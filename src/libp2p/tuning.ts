@@ -5,6 +5,7 @@ import { corkForTurn } from './end-of-turn.js'
 import { hasFields } from './known-object.js'
 import { portableNoise } from './noise-crypto.js'
 import { addNoiseShortcuts } from './noise-shortcuts.js'
+import { addSendWindow } from './send-window.js'
 import { addSendShortcut } from './shortcuts.js'
 import { addYamuxShortcuts } from './yamux-shortcuts.js'
 import { manageWindows, WindowBudget } from './yamux-windows.js'
@@ -19,7 +20,8 @@ import type { Uint8ArrayList } from 'uint8arraylist'
  *    end of the turn, so that everything leaves in one call.
  * 2. noise's decoder throws a new RangeError, with a stack trace, each time it has read all data. It now throws the same one every time.
  * 3. yamux answers each frame with a window update, which is another frame. It now waits until half of the window is used, as
- *    the Go implementation does. Over long distances, the window grows with the data that the path holds.
+ *    the Go implementation does. Over long distances, the window grows with the data that the path holds. On a slow path,
+ *    the sender keeps less than the window on its way.
  * 4. A socket reports a full buffer at 16 KiB, and libp2p then waits until everything is sent. So a noise message of 20 KB was
  *    sent in two parts. The second one, the 16 bytes of its tag, left a turn later, and the receiver needed it to read the first.
  *    The buffer is now larger.
@@ -67,6 +69,7 @@ export function tunedYamux (init?: TunedYamuxInit): () => StreamMuxerFactory {
     factory.createStreamMuxer = connection => {
       const muxer = createStreamMuxer.call(factory, connection)
       manageWindows(muxer, budget)
+      addSendWindow(muxer)
       addYamuxShortcuts(connection, muxer)
       return muxer
     }

@@ -3,6 +3,7 @@ import { allocateShared } from '../base/bytes.js'
 import { withoutHeader } from '../base/memory/free.js'
 import { hasFields } from './known-object.js'
 import { MAX_NOISE_PLAINTEXT } from './noise-shortcuts.js'
+import { pacingOf } from './send-window.js'
 import { addReadShortcut, addSendShortcut, allowDirectReads, isMessageStream } from './shortcuts.js'
 import type { MessageStream } from './shortcuts.js'
 import type { Uint8ArrayList } from 'uint8arraylist'
@@ -65,10 +66,12 @@ function addStreamShortcut (connection: MessageStream, muxer: YamuxMuxer, stream
   // The receiver's shortcut reads only frames that arrive in one noise message.
   const { sendData } = stream
   stream.sendData = data => sendData.call(stream, data.byteLength > MAX_DATA_BYTES ? data.sublist(0, MAX_DATA_BYTES) : data)
+  const pacing = pacingOf(stream)
   addSendShortcut(stream, {
     fits: ({ byteLength }) => stream.state === StreamState.Established && byteLength <= stream.sendWindowCapacity &&
-      byteLength <= MAX_DATA_BYTES && connection.writeStatus === 'writable',
+      byteLength <= MAX_DATA_BYTES && connection.writeStatus === 'writable' && pacing.window?.admits(byteLength) !== false,
     write: data => {
+      pacing.window?.count(data.byteLength)
       stream.sendWindowCapacity -= data.byteLength
       return muxer.send(encodeDataFrame(stream.streamId, data))
     }

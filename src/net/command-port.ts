@@ -68,6 +68,8 @@ export class CommandStreams implements CommandPort {
 
   roundTripMs (peer: PeerId): number { return this.connections.opened(peer.toString())?.roundTripMs ?? 0 }
 
+  slowPathBytes (peer: PeerId): number { return this.connections.opened(peer.toString())?.slowPathBytes ?? Infinity }
+
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const { timeoutMs, connectMs = timeoutMs, downloadMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
     const key = peer.toString()

@@ -12,7 +12,7 @@ export class FakeStream extends TypedEventEmitter<MessageStreamEvents> {
   readableEnded = false
   writeStatus = 'writable'
   writableNeedsDrain = false
-  readonly writeBufferLength = 0
+  writeBufferLength = 0
   abortedWith: Error | undefined
   readonly #sent = new FrameDecoder(1 << 24)
   /** The frames that were sent. */

@@ -1,6 +1,8 @@
 import '../../src/base/polyfill.js'
+import { yamux } from '@chainsafe/libp2p-yamux'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { pace } from '../../src/libp2p/send-window.js'
 import { tunedYamux } from '../../src/libp2p/tuning.js'
 import { allowWideWindow, roundTripOf } from '../../src/libp2p/yamux-windows.js'
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
@@ -19,20 +21,25 @@ class End extends EventTarget {
   other!: End
   /** Most bytes that have waited for their turn on the path. */
   mostQueued = 0
+  /** The other end reads only once in this time, as a busy process does. */
+  roundMs = 1
+  sends = 0
   #freeAt = 0
 
-  constructor (readonly direction: string, private readonly delayMs: number, private readonly bytesPerMs: number) { super() }
+  constructor (readonly direction: string, public delayMs: number, public bytesPerMs: number) { super() }
 
   send (data: { byteLength: number }): boolean {
     const now = performance.now()
     this.#freeAt = Math.max(this.#freeAt, now) + data.byteLength / this.bytesPerMs
     this.mostQueued = Math.max(this.mostQueued, (this.#freeAt - now) * this.bytesPerMs)
-    setTimeout(() => this.other.dispatchEvent(Object.assign(new Event('message'), { data })), Math.ceil(this.#freeAt - now) + this.delayMs)
+    this.sends++
+    const readAt = Math.ceil((this.#freeAt + this.delayMs) / this.roundMs) * this.roundMs
+    setTimeout(() => this.other.dispatchEvent(Object.assign(new Event('message'), { data })), readAt - now)
     return true
   }
 }
 
-interface Transfer { readonly sender: Stream, readonly receiver: Stream, readonly path: End, received: number }
+interface Transfer { readonly sender: Stream, readonly receiver: Stream, readonly path: End, readonly muxers: StreamMuxer[], received: number }
 
 /** Opens a stream over a new connection. */
 async function open ({ roundTripMs = 200, bytesPerMs = 1e9, node = newNode(), frameBytes = 65_536 } = {}): Promise<Transfer> {
@@ -48,7 +55,7 @@ async function open ({ roundTripMs = 200, bytesPerMs = 1e9, node = newNode(), fr
   const { sendData } = framing
   framing.sendData = data => sendData.call(sender, data.sublist(0, Math.min(data.byteLength, frameBytes)))
   await vi.advanceTimersByTimeAsync(4 * roundTripMs + 10)
-  const transfer = { sender, receiver: await accepted, path: a, received: 0 }
+  const transfer = { sender, receiver: await accepted, path: a, muxers: [from, to], received: 0 }
   transfer.receiver.addEventListener('message', ({ data }) => { transfer.received += data.byteLength })
   return transfer
 }
@@ -141,5 +148,102 @@ describe('the window of a stream', () => {
     expect(held.reduce((sum, each) => sum + each)).toBeLessThanOrEqual(64 + 11)
     stalled[0].receiver.abort(new Error('done'))
     expect((await stall()).receiver.readBufferLength).toBeGreaterThan(6 * MIB)
+  })
+})
+
+describe('the send window of a connection', () => {
+  beforeEach(() => { vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] }) })
+  afterEach(() => { vi.useRealTimers() })
+
+  async function openPaced (options: Parameters<typeof open>[0]): Promise<Transfer> {
+    const transfer = await open(options)
+    allowWideWindow(transfer.receiver)
+    pace(transfer.sender)
+    return transfer
+  }
+
+  async function addStream ({ path, muxers }: Transfer): Promise<Transfer> {
+    const [from, to] = muxers
+    const accepted = new Promise<Stream>(resolve => { to.addEventListener('stream', ({ detail }) => { resolve(detail as Stream) }) })
+    const sender = await from.createStream() as Stream
+    await vi.advanceTimersByTimeAsync(100)
+    const transfer = { sender, receiver: await accepted, path, muxers, received: 0 }
+    transfer.receiver.addEventListener('message', ({ data }) => { transfer.received += data.byteLength })
+    pace(sender)
+    return transfer
+  }
+
+  /** Returns the bytes for each ms that arrive in a flood, and the longest wait on the path in ms. */
+  async function measure (transfer: Transfer, ms = 4_000): Promise<{ rate: number, queueMs: number }> {
+    const before = transfer.received
+    transfer.path.mostQueued = 0
+    await flood(transfer, ms / 400, 400)
+    return { rate: (transfer.received - before) / ms, queueMs: transfer.path.mostQueued / transfer.path.bytesPerMs }
+  }
+
+  it.each([[32, 20, 700], [125, 20, 250], [1_000, 20, 250], [125, 400, 700], [2_000, 200, 400]])(
+    'fills a path of %i bytes per ms and %i ms, with a queue below %i ms', async (bytesPerMs, roundTripMs, limitMs) => {
+      const transfer = await openPaced({ bytesPerMs, roundTripMs })
+      await measure(transfer)
+      const { rate, queueMs } = await measure(transfer, 12_000)
+      expect(rate).toBeGreaterThan(0.93 * bytesPerMs)
+      expect(queueMs).toBeLessThan(limitMs)
+    })
+
+  it('keeps the queue short from the start, also for a peer with plain yamux', async () => {
+    const transfer = await openPaced({ bytesPerMs: 125, roundTripMs: 20, node: yamux()() })
+    const { rate, queueMs } = await measure(transfer)
+    expect(rate).toBeGreaterThan(115)
+    expect(queueMs).toBeLessThan(700)
+  })
+
+  it.each([
+    ['a long, fast path', 200, 1],
+    ['a busy receiver', 2, 300]
+  ])('costs %s little throughput', async (_, roundTripMs, roundMs) => {
+    const rates: number[] = []
+    for (const isPaced of [false, true]) {
+      const transfer = await open({ roundTripMs, bytesPerMs: 12_000 })
+      allowWideWindow(transfer.receiver)
+      transfer.path.roundMs = roundMs
+      if (isPaced) pace(transfer.sender)
+      await measure(transfer, 2_400)
+      rates.push((await measure(transfer, 2_400)).rate)
+      transfer.sender.abort(new Error('done'))
+    }
+    expect(rates[1]).toBeGreaterThan(0.9 * rates[0])
+  })
+
+  it('recovers when the round trip grows in the middle of a transfer', async () => {
+    const transfer = await openPaced({ bytesPerMs: 1_000, roundTripMs: 20 })
+    await measure(transfer)
+    transfer.path.delayMs = 300
+    await measure(transfer, 8_000)
+    expect((await measure(transfer)).rate).toBeGreaterThan(900)
+  })
+
+  it('forgets a fast path during a pause', async () => {
+    const transfer = await openPaced({ bytesPerMs: 100_000, roundTripMs: 2 })
+    transfer.sender.send(block)
+    await vi.advanceTimersByTimeAsync(11_000)
+    transfer.path.bytesPerMs = 125
+    expect((await measure(transfer)).queueMs).toBeLessThan(700)
+  })
+
+  it('is shared equally by two streams, and lets the small send of a third pass', async () => {
+    const first = await openPaced({ bytesPerMs: 125, roundTripMs: 20 })
+    const [second, third] = [await addStream(first), await addStream(first)]
+    second.sender.send(block)
+    await measure(first, 8_000)
+    expect(second.received / first.received).toBeCloseTo(1, 0)
+    third.sender.send(block.subarray(0, 200))
+    expect(third.sender.writeBufferLength).toBe(0)
+  })
+
+  it('sends no ping for a few small messages', async () => {
+    const { sender, path } = await openPaced({ roundTripMs: 20 })
+    const before = path.sends
+    for (let i = 0; i < 50; i++) sender.send(block.subarray(0, 200))
+    expect(path.sends - before).toBe(50)
   })
 })

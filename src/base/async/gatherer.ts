@@ -6,6 +6,8 @@ export interface GathererInit<I, K, O> {
   /** Limits of one group. A single larger call is sent alone. */
   readonly maxCalls: number
   readonly maxBytes: number
+  /** Returns whether a batch may grow to this size now, within `maxBytes`. Default: always. */
+  readonly mayGrowTo?: (bytes: number) => boolean
   /**
    * Sends a group of calls. Resolves with a result or an error for each, in order. If it rejects, all of them fail with its error. It may
    * pass the first results to `settle`, and then deals only with the other calls.
@@ -86,9 +88,10 @@ export class Gatherer<I, K, O> {
   }
 
   #groupFor ({ kind, options, size }: CallOptions<K>): GrowingGroup<I, K, O> {
-    const { clock, maxCalls, maxBytes } = this.init
+    const { clock, maxCalls, maxBytes, mayGrowTo } = this.init
     const last = this.#groups.at(-1)
-    if (last !== undefined && last.kind === kind && last.calls.length < maxCalls && last.bytes + size <= maxBytes) {
+    if (last !== undefined && last.kind === kind && last.calls.length < maxCalls && last.bytes + size <= maxBytes &&
+      mayGrowTo?.(last.bytes + size) !== false) {
       last.bytes += size
       return last
     }

@@ -464,6 +464,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { writes } = this.host
     return this.#madeWrites ??= new GatheredWrites({
       ...this.#backlogContext,
+      slowPathBytes: () => this.host.route.slowPathBytes,
       sendWrite: async (_what, bytes, kv, options) => await writes.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
     })
   }

@@ -5,13 +5,15 @@ import {
 import { RequestLostError } from '../stream/errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import {
-  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, isRenewal, onWire, requestBytes
+  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, isRenewal, mayBypass, onWire, requestBytes
 } from './commands.js'
+import { Bypass } from './bypass.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import { Outbox } from './outbox.js'
 import { copyResponseBytes } from './response-bytes.js'
 import { keyName } from '../stream/stream-seal.js'
 import { RequestsInFlight } from './requests-in-flight.js'
+import type { OpenBypass } from './bypass.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Scheduler } from '../../base/async/scheduler.js'
@@ -31,6 +33,10 @@ export interface CommandConnectionInit {
   readonly salt: Uint8Array
   /** Called when responses were dropped. `reason` is short, to group log lines. */
   readonly onDropped?: (reason: string, text: string) => void
+  /** Without it, all requests use this stream. */
+  readonly openBypass?: OpenBypass | undefined
+  /** Called when the peer's hello shows that it has accepted the stream. */
+  readonly onAccepted?: () => void
   readonly onClose?: () => void
 }
 
@@ -90,6 +96,7 @@ export class CommandConnection implements AsyncDisposable {
   readonly #waitingForSalt = new Set<Pending>()
   #seal: CommandSeal | undefined
   readonly #inflight: RequestsInFlight
+  readonly #bypass: Bypass | undefined
   #lastId = 0
   #helloReceived = false
   #sendsSigns = false
@@ -97,6 +104,7 @@ export class CommandConnection implements AsyncDisposable {
 
   constructor (stream: FrameSource, readonly peer: string, private readonly init: CommandConnectionInit) {
     this.#inflight = new RequestsInFlight(init.maxInflight, init.maxInflightBytes)
+    this.#bypass = init.openBypass && new Bypass(init.openBypass, async (body, limits = {}) => await this.#request(body, limits))
     this.#outbox = new Outbox<Item>(() => this.#framed, {
       maxFrameBytes: init.maxFrameBytes,
       scheduler: init.scheduler,
@@ -115,12 +123,14 @@ export class CommandConnection implements AsyncDisposable {
   get open (): boolean { return this.#closeReason === undefined }
   /** Round trip to the peer in ms, or 0 if it is short or unknown. */
   get roundTripMs (): number { return this.#framed.roundTripMs }
-  get bytesReceived (): number { return this.#framed.counts.bytesIn }
+  /** See `FramedStream.slowPathBytes`. */
+  get slowPathBytes (): number { return this.#framed.slowPathBytes }
+  get bytesReceived (): number { return this.#framed.counts.bytesIn + (this.#bypass?.bytesReceived ?? 0) }
   /** Bytes of the requests in flight, if the peer is too old to send signs of life while they arrive. Otherwise 0. */
   get unconfirmedBytes (): number { return this.#sendsSigns ? 0 : this.#inflight.bytes }
-  get inflight (): number { return this.#pending.size }
+  get inflight (): number { return this.#pending.size + (this.#bypass?.inflight ?? 0) }
   /** Number of requests so far. */
-  get requests (): number { return this.#lastId }
+  get requests (): number { return this.#lastId + (this.#bypass?.requests ?? 0) }
 
   /**
    * Sends a request and returns the peer's response. With `keys`, the request is sealed with the ring's current key. Rejects with:
@@ -132,7 +142,13 @@ export class CommandConnection implements AsyncDisposable {
    * - {@link RequestLostError}, if the stream ends, the signal aborts or the time is up before the response. Its `sent` says whether the
    *   peer may have received the request.
    */
-  request (body: RequestBody, { signal, keys, timeout }: RequestLimits = {}): Promise<Response> {
+  request (body: RequestBody, limits: RequestLimits = {}): Promise<Response> {
+    const bypass = this.#bypass
+    const bypasses = bypass !== undefined && mayBypass(body) && this.open && (bypass.isOpen || this.#framed.isBackedUp)
+    return bypasses ? bypass.request(body, limits) : this.#request(body, limits)
+  }
+
+  #request (body: RequestBody, { signal, keys, timeout }: RequestLimits): Promise<Response> {
     const id = ++this.#lastId
     const request: Request = { id, ...body }
     // Set again, because nothing in the body may replace it.
@@ -181,6 +197,7 @@ export class CommandConnection implements AsyncDisposable {
       this.#helloReceived = true
       this.#sendsSigns = (frame.hello?.minor ?? 0) >= SIGNS_MINOR
       this.#onHello(salt)
+      this.init.onAccepted?.()
     }
     for (const response of frame.responses) {
       const pending = this.#pending.get(response.id)?.pending
@@ -330,6 +347,7 @@ export class CommandConnection implements AsyncDisposable {
     // libp2p ends the streams of a connection without an error, even if this node has aborted that connection.
     const why = this.#closeReason ??= error ?? new ClosedError('the connection was lost, or the peer closed the stream')
     this.#outbox.end()
+    void this.#bypass?.close()
     this.#waitingForSalt.clear()
     for (const id of [...this.#pending.keys()]) {
       const pending = this.#settle(id)

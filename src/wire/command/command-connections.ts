@@ -13,6 +13,7 @@ import { UnreachableError } from '../stream/errors.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Scheduler } from '../../base/async/scheduler.js'
 import type { ComponentLogger, Connection, Logger, PeerId, Stream } from '@libp2p/interface'
+import type { CommandConnectionInit } from './command-connection.js'
 import type { Dialer } from '../stream/dialer.js'
 
 /** Time between two checks whether a stream that was left is idle, in ms. */
@@ -38,14 +39,14 @@ export interface CommandOptions {
 }
 
 interface ConnectionComponents {
-  readonly connectionManager: Pick<Dialer, 'openStream'>
+  readonly connectionManager: Pick<Dialer, 'openStream'> & Partial<Pick<Dialer, 'getConnections'>>
   readonly peerId: PeerId
   readonly logger: ComponentLogger
 }
 
 /**
  * Keeps one command stream to each peer, which all namespaces and callers share. It is opened when it is first needed, and
- * again after it has failed.
+ * again after it has failed. Renewals and probes pass its large data on a second stream, the `Bypass`.
  */
 export class CommandConnections implements AsyncDisposable {
   readonly #opening = new Map<string, Promise<CommandConnection>>()
@@ -113,29 +114,13 @@ export class CommandConnections implements AsyncDisposable {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
-  // Does not use a caller's signal, because other callers may be waiting for the same stream.
   async #connect (peer: string): Promise<CommandConnection> {
-    using limit = new LinkedSignal([this.#closing.signal])
-    const dialTimeoutMs = this.options.dialTimeoutMs ?? 10_000
-    limit.limit(this.#clock, dialTimeoutMs, () => new Error(`not connected within ${dialTimeoutMs} ms`))
-    const { signal } = limit
     try {
-      signal.throwIfAborted()
-      const runOnLimitedConnection = this.options.runOnLimitedConnection ?? false
+      using limit = this.#openingLimit()
       const { connectionManager } = this.components
-      const stream = await connectionManager.openStream(peerIdFromString(peer), COMMAND_PROTOCOL, { signal, runOnLimitedConnection })
-      const connection: CommandConnection = new CommandConnection(stream, peer, {
-        maxFrameBytes: this.options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,
-        maxInflight: this.options.maxInflight ?? 8_192,
-        maxInflightBytes: this.options.maxInflightBytes ?? 64 * 1024 * 1024,
-        scheduler: this.options.scheduler,
-        self: this.components.peerId.toString(),
-        salt: (this.options.randomBytes ?? randomBytes)(SALT_BYTES),
-        onDropped: (reason, text) => {
-          this.#droppedResponses++
-          const held = this.#limit.pass(`${reason} ${peer}`)
-          if (held !== undefined) this.#log.error('%s (and %d more like it)', text, held)
-        },
+      const stream = await connectionManager.openStream(peerIdFromString(peer), COMMAND_PROTOCOL, this.#streamOptions(limit))
+      const connection: CommandConnection = this.#createConnection(stream, peer, {
+        openBypass: async () => await this.#openBypass(peer, stream),
         onClose: () => {
           this.#leaving.delete(connection)
           if (this.#open.get(peer) === connection) this.#open.delete(peer)
@@ -152,5 +137,56 @@ export class CommandConnections implements AsyncDisposable {
       if (err instanceof ClosedError) throw err
       throw new UnreachableError(`cannot open a command stream to ${peer}: ${asError(err).message}`, { cause: err })
     }
+  }
+
+  /** Opens a stream on the libp2p connection of `first`, so that both end together. */
+  async #openBypass (peer: string, first: Stream): Promise<CommandConnection> {
+    const via = this.components.connectionManager.getConnections?.(peerIdFromString(peer)).find(({ streams }) => streams.includes(first))
+    if (via === undefined) throw new ClosedError(`the connection to ${peer} was lost`)
+    using limit = this.#openingLimit()
+    const stream = await via.newStream(COMMAND_PROTOCOL, this.#streamOptions(limit))
+    // A peer with too many streams resets this one only now.
+    const { promise: accepted, resolve, reject } = Promise.withResolvers<void>()
+    const onClose = (): void => { reject(new ClosedError(`${peer} has refused a second command stream`)) }
+    const connection = this.#createConnection(stream, peer, { onAccepted: resolve, onClose })
+    try {
+      await raceSignal(accepted, limit.signal)
+      return connection
+    } catch (err) {
+      connection.abort(asError(err))
+      throw err
+    }
+  }
+
+  // Does not use a caller's signal, because other callers may be waiting for the same stream.
+  #openingLimit (): LinkedSignal {
+    const limit = new LinkedSignal([this.#closing.signal])
+    const dialTimeoutMs = this.options.dialTimeoutMs ?? 10_000
+    limit.limit(this.#clock, dialTimeoutMs, () => new Error(`not connected within ${dialTimeoutMs} ms`))
+    return limit
+  }
+
+  #streamOptions ({ signal }: LinkedSignal): { signal: AbortSignal, runOnLimitedConnection: boolean } {
+    signal.throwIfAborted()
+    return { signal, runOnLimitedConnection: this.options.runOnLimitedConnection ?? false }
+  }
+
+  #createConnection (
+    stream: Stream, peer: string, hooks: Pick<CommandConnectionInit, 'openBypass' | 'onAccepted' | 'onClose'>
+  ): CommandConnection {
+    return new CommandConnection(stream, peer, {
+      maxFrameBytes: this.options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,
+      maxInflight: this.options.maxInflight ?? 8_192,
+      maxInflightBytes: this.options.maxInflightBytes ?? 64 * 1024 * 1024,
+      scheduler: this.options.scheduler,
+      self: this.components.peerId.toString(),
+      salt: (this.options.randomBytes ?? randomBytes)(SALT_BYTES),
+      onDropped: (reason, text) => {
+        this.#droppedResponses++
+        const held = this.#limit.pass(`${reason} ${peer}`)
+        if (held !== undefined) this.#log.error('%s (and %d more like it)', text, held)
+      },
+      ...hooks
+    })
   }
 }

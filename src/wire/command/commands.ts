@@ -277,11 +277,15 @@ function textBytes (...texts: string[]): number {
   return size
 }
 
-/** Returns whether a request renews leases. It overtakes queued requests, because a flood must not cost a lease. */
 const claimBytes = ({ claims }: { claims?: LeaseClaims }): number =>
   claims?.list.reduce((sum, { claim }) => sum + 10 + ELEMENT_BYTES + textBytes(claim), 0) ?? 0
 
-export const isRenewal = ({ keepAlive, propose }: Request): boolean => keepAlive !== undefined && propose === undefined
+/** Returns whether a request renews leases. It overtakes queued requests, because a flood must not cost a lease. */
+export const isRenewal = ({ keepAlive, propose }: Partial<Request>): boolean => keepAlive !== undefined && propose === undefined
+
+/** Returns whether a request may pass all earlier ones on a second stream: a renewal, or a probe, which has no namespace and no action. */
+export const mayBypass = (body: Omit<Request, 'id'>): boolean =>
+  isRenewal(body) || (body.namespace === '' && Object.values(body).every(field => typeof field !== 'object'))
 
 /** Returns the factor for the limits on what is in flight. Renewals have a reserve, which other requests cannot use up. */
 export const limitFactor = (request: Request): number => isRenewal(request) ? 1.25 : 1

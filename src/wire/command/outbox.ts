@@ -73,7 +73,7 @@ export class Outbox<T> {
   #sendFrame (maxBytes: number): boolean {
     const framed = this.framed()
     if (framed === undefined) return false
-    const items = this.#take(Math.min(maxBytes, this.init.maxFrameBytes, GATHERED_FRAME_BYTES))
+    const items = this.#take(Math.min(maxBytes, this.init.maxFrameBytes, GATHERED_FRAME_BYTES, framed.slowPathBytes))
     let frame: Uint8Array
     try {
       frame = this.init.encode(items)

@@ -57,7 +57,7 @@ export class OutLane {
       sendableBytes: () => this.#framed?.writable === true ? this.#queue.bytes : 0,
       nextBytes: () => this.#queue.nextBytes,
       sendFrame: maxBytes => {
-        const frame = this.#queue.takeFrame(this.#seal, maxBytes)
+        const frame = this.#queue.takeFrame(this.#seal, Math.min(maxBytes, this.#framed?.slowPathBytes ?? Infinity))
         if (frame !== undefined) this.#write(frame)
         return frame !== undefined
       }
@@ -75,6 +75,7 @@ export class OutLane {
     this.detach(new Error('replaced by a new stream'))
     const framed: FramedStream = new FramedStream(stream, {
       maxFrameBytes: this.init.maxFrameBytes,
+      isUrgent: this.lane === 'control',
       onFrame: this.init.onFrame,
       onDrain: () => { this.flush() },
       onClose: error => {

@@ -1,10 +1,12 @@
 import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, packFrames } from './frames.js'
 import { asError } from '../../errors.js'
+import { pace } from '../../libp2p/send-window.js'
 import { readDirectly } from '../../libp2p/shortcuts.js'
 import { allowWideWindow, roundTripOf } from '../../libp2p/yamux-windows.js'
 import { systemClock } from '../../base/async/clock.js'
 import { timeLimit } from '../../base/async/signals.js'
 import type { PartialFrames } from './partial-frames.js'
+import type { SendWindow } from '../../libp2p/send-window.js'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 
 /** Time to send the remaining data after the remote has closed its end. */
@@ -25,6 +27,8 @@ export interface FramedStreamInit {
   readonly maxFrameBytes?: number
   /** Limits the memory for incomplete frames of all streams. */
   readonly partial?: PartialFrames
+  /** The frames never wait for the send window, which the other streams of the connection share. */
+  readonly isUrgent?: boolean
 }
 
 /**
@@ -35,6 +39,7 @@ export class FramedStream {
   /** Number of frames, sends and bytes so far. */
   readonly counts = { framesIn: 0, bytesIn: 0, sends: 0, bytesOut: 0 }
   readonly #decoder: FrameDecoder
+  readonly #window: SendWindow | undefined
   #over = false
   #started = false
   #reason: Error | undefined
@@ -42,6 +47,7 @@ export class FramedStream {
   /** Callbacks start in a microtask, because the code that calls this constructor has no reference to the new object yet. */
   constructor (readonly stream: FrameSource, private readonly init: FramedStreamInit) {
     this.#decoder = new FrameDecoder(init.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES)
+    this.#window = init.isUrgent === true ? undefined : pace(stream)
     queueMicrotask(() => { this.#start() })
   }
 
@@ -49,6 +55,12 @@ export class FramedStream {
 
   /** Round trip to the peer in ms, or 0 if it is short or unknown. */
   get roundTripMs (): number { return roundTripOf(this.stream) }
+
+  /** Most bytes to gather into one frame or request, so that the next one does not wait long. Infinity unless the path is slow. */
+  get slowPathBytes (): number { return this.#window?.slowPathBytes ?? Infinity }
+
+  /** Whether a frame is only partly sent or received, so that a new request or its response would wait. */
+  get isBackedUp (): boolean { return this.stream.writeBufferLength > 0 || this.#decoder.held > 0 }
 
   /** False if the stream's buffer is full. Wait for `onDrain` then. */
   get writable (): boolean {

@@ -69,6 +69,12 @@ export class LeaderRoute {
   /** Whether this member has followed no leader for about an election timeout. Its own state may be out of date then, and stay so. */
   get isCutOff (): boolean { return this.#lost && this.#leader === undefined }
 
+  /** See `CommandPort.slowPathBytes`. */
+  get slowPathBytes (): number {
+    const peer = this.#intermediary ?? this.#leader
+    return (peer && this.init.node.port.slowPathBytes?.(peer)) ?? Infinity
+  }
+
   /** The intermediary, while one is in use. */
   get servedThrough (): PeerId | undefined { return this.#intermediary }
 
