@@ -1,6 +1,6 @@
 import { asReceived, settleWith } from './sim-messages.js'
 import { Redials } from '../../../src/net/redials.js'
-import { failureOf, isRenewal, requestBytes, responseBytes } from '../../../src/wire/command/commands.js'
+import { failureOf, mayBypass, requestBytes, responseBytes } from '../../../src/wire/command/commands.js'
 import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'
 import type { Socket, Sockets } from './sockets.js'
@@ -76,7 +76,7 @@ class SocketStream implements Pick<CommandConnection, 'request' | 'roundTripMs' 
     const { socket, socket: { node, other } } = this
     const lost = (sent: boolean, why: string): Error => new RequestLostError(`${node.name} to ${other.node.name}: ${why}`, sent)
     if (signal?.aborted === true || !this.open) throw lost(false, 'ended before it left')
-    const stream = isRenewal({ id: 1, ...body }) || body.namespace === '' ? 'bypass' : 'commands'
+    const stream = mayBypass(body) ? 'bypass' : 'commands'
     const received = asReceived(body)
     return await new Promise<Response>((resolve, reject) => {
       const end = (): void => {
