@@ -58,8 +58,7 @@ describe.skipIf(missing !== undefined)(`a caller in a home${missing === undefine
     ['client', 400_000, 500], ['client', 200_000, 250], ['follower', 400_000, 500], ['follower', 200_000, 250]
   ] as const)('as a %s, sends a write of %i bytes once at %i kbit/s', async (role, bytes, kbit) => {
     await using scene = await setUp(role)
-    // A follower also gets its write back in the log, and needs the time for that.
-    await scene.network.limit(scene.home, kbit, role === 'client' ? kbit : 8 * kbit)
+    await scene.network.limit(scene.home, kbit)
     const { sent, ms } = await scene.caller.call('write', bytes)
     show(`${role}: ${sent} bytes sent for ${bytes}, in ${Math.round(ms)} ms`)
     expect(sent).toBeLessThan(OVERHEAD * bytes)
