@@ -7,6 +7,8 @@ import type { LookupFunction } from 'node:net'
 
 /** Maximum number of names whose failure is remembered. Bounded, because peers can announce any number of names. */
 const MAX_FAILING = 1_024
+/** Maximum number of lookups that pass a failing name in a row. With a slow name server, other names are always waiting. */
+const MAX_PASSES = 8
 
 interface Lookup {
   readonly host: string
@@ -54,9 +56,12 @@ export function socketLookup (signal: AbortSignal): LookupFunction {
 }
 
 async function runAll (): Promise<void> {
+  let passes = 0
   while (lookups.size > 0) {
     const waiting = [...lookups]
-    const [key, lookup] = waiting.find(([key]) => !failing.has(key)) ?? waiting[0]
+    const preferred = passes < MAX_PASSES ? waiting.find(([key]) => !failing.has(key)) : undefined
+    const [key, lookup] = preferred ?? waiting[0]
+    passes = key === waiting[0][0] ? 0 : passes + 1
     running = lookup
     failing.delete(key)
     try {

@@ -47,6 +47,22 @@ it('looks up a name that has failed after the others', async () => {
   expect(await round()).toEqual(['a', 'b', 'bad1', 'bad2'])
 })
 
+it('looks up a name that has failed, although a slow name server always leaves other names waiting', async () => {
+  void lookUp('bad')
+  await answerAll()
+  for (const host of ['a', 'bad', 'b']) void lookUp(host)
+  const hosts: string[] = []
+  while (hosts.length < 20) {
+    const [{ host, done }] = running.splice(0)
+    hosts.push(host)
+    done(null, FOUND)
+    await settle()
+    void lookUp(host)
+  }
+  await answerAll()
+  expect(hosts).toContain('bad')
+})
+
 it('also takes the lookups of requests to a backup store', async () => {
   const stock = vi.mocked(dns.lookup).getMockImplementation()!
   vi.mocked(dns.lookup).mockRestore()
