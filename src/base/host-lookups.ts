@@ -1,7 +1,9 @@
 import dns from 'node:dns'
 import { promisify } from 'node:util'
+import { defer } from './async/deferred.js'
 import { whenAborted } from './async/signals.js'
 import { dropOldest } from './drop-oldest.js'
+import type { Deferred } from './async/deferred.js'
 import type { LookupAddress, LookupOptions } from 'node:dns'
 import type { LookupFunction } from 'node:net'
 
@@ -13,7 +15,7 @@ const MAX_PASSES = 8
 interface Lookup {
   readonly host: string
   readonly options: LookupOptions
-  readonly callers: Set<PromiseWithResolvers<LookupAddress[]>>
+  readonly callers: Set<Deferred<LookupAddress[]>>
 }
 
 /** The lookups that wait or run, by name and options, in the order of their arrival. */
@@ -31,7 +33,7 @@ export async function lookUpHost (host: string, options: LookupOptions, signal?:
   signal?.throwIfAborted()
   const key = JSON.stringify([host, options])
   const lookup = lookups.get(key) ?? { host, options, callers: new Set() }
-  const caller = Promise.withResolvers<LookupAddress[]>()
+  const caller = defer<LookupAddress[]>()
   lookup.callers.add(caller)
   lookups.set(key, lookup)
   const stopListening = whenAborted(signal, () => {
@@ -69,7 +71,7 @@ async function runAll (): Promise<void> {
       for (const { resolve } of lookup.callers) resolve(found)
     } catch (error) {
       dropOldest(failing.add(key), MAX_FAILING)
-      for (const { reject } of lookup.callers) reject(error)
+      for (const { reject } of lookup.callers) reject(error as Error)
     }
     lookups.delete(key)
   }

@@ -1,6 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { describe, expect, it } from 'vitest'
 import { UnsupportedProtocolError } from '@libp2p/interface'
+import { defer } from '../../src/base/async/deferred.js'
 import { pause } from '../../src/base/async/signals.js'
 import { redialsOf } from '../../src/net/libp2p-redials.js'
 import { COMMAND_PROTOCOL } from '../../src/wire/index.js'
@@ -115,7 +116,7 @@ describe('Redials', () => {
 
   it('keeps the connection to a peer that pauses, and opens no second one', async () => {
     const scene = new Scene()
-    const { promise, resolve } = Promise.withResolvers<void>()
+    const { promise, resolve } = defer<void>()
     scene.running = promise
     await scene.wait(8_000)
     resolve()

@@ -1,3 +1,4 @@
+import { defer } from '../../../src/base/async/deferred.js'
 import { SEGMENT_BYTES } from '../../../src/libp2p/signs-of-life.js'
 import type { Life } from './life.js'
 import type { SimNode } from './sim-node.js'
@@ -178,7 +179,7 @@ export class Socket {
   /** This method and the next two stand for those of `ConnectionRecord`. */
   async probe (): Promise<boolean> {
     if (!this.isOpen) return false
-    const { promise, resolve } = Promise.withResolvers<boolean>()
+    const { promise, resolve } = defer<boolean>()
     const onClose = (): void => { resolve(false) }
     this.listeners.add(onClose)
     this.send('probe', SHORT_BYTES, () => { this.other.send('probe', SHORT_BYTES, () => { resolve(true) }) })
