@@ -159,9 +159,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#generations = new Generations(store, () => this.#tables, this.#closing, error => { this.#fail(error) })
     this.#history = new History(options.namespace)
     this.#clock = options.clock ?? systemClock
-    const scheduler = options.scheduler ?? new Scheduler(this.#clock)
-    this.#serving = scheduler.serving(namespace)
-    this.#upkeep = scheduler.upkeep(namespace)
+    const scheduler = options.scheduler ?? (options.clock && new Scheduler(options.clock))
+    this.#serving = scheduler?.serving(namespace) ?? UNLIMITED_SHARE
+    this.#upkeep = scheduler?.upkeep(namespace) ?? UNLIMITED_SHARE
     this.#cacheBudget = options.budgets?.caches
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({

@@ -16,7 +16,7 @@ export interface KvMachineOptions extends FlushOptions {
   /** The group's log. With it, values that are in the log are not written to the history, too. */
   readonly log?: ReadableLog
   readonly clock?: MachineClock
-  /** The scheduler of its node. Default: one of its own. */
+  /** The scheduler of its node. Default: one of its own on its `clock`. With neither, as in offline commands, it never pauses. */
   readonly scheduler?: Scheduler | undefined
   /** Limits the memory of all machines of a node together. Default: only the limits of this machine apply. */
   readonly budgets?: KvBudgets | undefined
