@@ -28,7 +28,16 @@ export interface Path {
 /** A path that was tried, and why it gave no connection. */
 export interface FailedPath { readonly path: Path, readonly error: Error }
 
-interface Attempt { readonly path: Path, readonly abort: AbortController, limit: Timer, hasAnswered: boolean, error?: Error }
+interface Attempt {
+  readonly path: Path
+  readonly abort: AbortController
+  /** The end of the wait for the first answer. */
+  readonly endsAt: number
+  readonly isRepeat: boolean
+  limit: Timer
+  hasAnswered: boolean
+  error?: Error
+}
 
 /**
  * Tries the paths to one peer in the order of their ranks, without waiting for a silent one. The owner watches for the connection, which
@@ -67,8 +76,19 @@ export class DialRace {
     if (news.includes(this.#waiting[0])) this.#startNext()
   }
 
+  /** Dials the addresses that have not answered yet once more, from a new socket. That does not lengthen the race. */
+  repeatSilent (): void {
+    if (this.#hasEnded || this.wasAccepted) return
+    for (const { path, endsAt, error } of this.#firstAttempts) {
+      const restMs = endsAt - this.clock.now()
+      if (path.address !== undefined && error === undefined && restMs > 0) void this.#try(path, restMs)
+    }
+  }
+
   /** Returns the paths that were started. */
-  failures (): FailedPath[] { return this.#attempts.map(({ path, error }) => ({ path, error: error ?? new Error('no answer') })) }
+  failures (): FailedPath[] { return this.#firstAttempts.map(({ path, error }) => ({ path, error: error ?? new Error('no answer') })) }
+
+  get #firstAttempts (): Attempt[] { return this.#attempts.filter(({ isRepeat }) => !isRepeat) }
 
   /**
    * Starts no more paths, and aborts the running ones. With `spareHandshakes`, those that have answered go on. The peer may use such a
@@ -99,10 +119,14 @@ export class DialRace {
     this.#next = this.clock.setTimer(ms, () => { this.#startNext() })
   }
 
-  async #try (path: Path): Promise<void> {
+  /** `restMs`: the time that is left of an earlier attempt, if this one repeats it. */
+  async #try (path: Path, restMs?: number): Promise<void> {
     const abort = new AbortController()
     const limit = (ms: number, what: string): Timer => this.clock.setTimer(ms, () => { abort.abort(new Error(`${what} within ${ms} ms`)) })
-    const attempt: Attempt = { path, abort, limit: limit(this.answerMs, 'no answer'), hasAnswered: false }
+    const ms = restMs ?? this.answerMs
+    const attempt: Attempt = {
+      path, abort, endsAt: this.clock.now() + ms, isRepeat: restMs !== undefined, limit: limit(ms, 'no answer'), hasAnswered: false
+    }
     this.#attempts.push(attempt)
     const onAnswer = (): void => {
       if (attempt.hasAnswered) return

@@ -15,7 +15,7 @@ import { TakenAddresses } from './taken-addresses.js'
 import { dropOldest } from '../../base/drop-oldest.js'
 import type { Path } from './dial-race.js'
 import type { RaftComponents } from './raft-components.js'
-import type { Clock } from '../../base/async/clock.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Deferred } from '../../base/async/deferred.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { DialSettings } from '../../libp2p/dial-settings.js'
@@ -58,6 +58,9 @@ export interface DialFailure {
   /** Whether something has accepted a connection at one of the addresses. */
   readonly wasAccepted?: boolean
 }
+
+/** Time after which {@link PeerDialer.openAnother} tries a silent address from a new socket, in ms. */
+const NEW_SOCKET_MS = 1_000
 
 export interface DialOptions extends AbortOptions {
   /** Addresses to try besides the known ones. They are not stored. */
@@ -162,7 +165,15 @@ export class PeerDialer implements Dialer {
     return usableConnections(this.getConnections(peer)).at(0) ?? await this.#dial(peer, 'any', options)
   }
 
-  async openAnother (peer: PeerId, options: AbortOptions = {}): Promise<Connection> { return await this.#dial(peer, 'any', options) }
+  /** Dials a peer whose connection seems dead. This node's address may change meanwhile, and a socket keeps the one that it began with. */
+  async openAnother (peer: PeerId, options: AbortOptions = {}): Promise<Connection> {
+    const repeatLater = (): Timer => this.clock.setTimer(NEW_SOCKET_MS, () => {
+      this.#dials.get(keyOf(peer, 'any'))?.race.repeatSilent()
+      timer = repeatLater()
+    })
+    let timer = repeatLater()
+    return await this.#dial(peer, 'any', options).finally(() => { timer.cancel() })
+  }
 
   /** Connects to a peer at its stored and observed addresses and at these, and asks no other node for help. */
   async dialKnown (peer: PeerId, addresses: readonly Multiaddr[]): Promise<Connection> {

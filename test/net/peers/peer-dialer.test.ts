@@ -81,6 +81,31 @@ describe("the options of libp2p's connection manager", () => {
   })
 })
 
+describe('a peer whose connection seems dead', () => {
+  beforeEach(() => { world.store(peer, [PUBLIC]) })
+
+  it('is dialled from a new socket each second, because the address of this node may change', async () => {
+    const opening = dialer.openAnother(peer)
+    await world.pass(2_500)
+    expect(world.dials.map(({ at }) => at)).toEqual([0, 1_000, 2_000])
+    const connection = world.dials[2].connect()
+    expect(await opening).toBe(connection)
+    await world.pass(10_000)
+    expect(world.dials.map(({ signal }) => signal.aborted)).toEqual([true, true, false])
+  })
+
+  it('is not dialled again during a handshake, and no longer than any other peer', async () => {
+    const failing = dialer.openAnother(peer).catch((error: unknown) => error)
+    await world.pass(5_000)
+    expect([await failing, world.dials.length]).toEqual([expect.any(UnavailableError), 5])
+    void dialer.openAnother(peer).catch(() => {})
+    await world.pass(500)
+    world.dials[5].answer()
+    await world.pass(4_000)
+    expect(world.dials).toHaveLength(6)
+  })
+})
+
 describe('a peer with several addresses', () => {
   it('is dialled at its relay and its unsigned address, however many private ones it has signed', async () => {
     world.store(peer, [...Array.from({ length: 40 }, (_, i) => `/ip4/172.17.${i}.1/tcp/1`), CIRCUIT], [PUBLIC])
