@@ -1,3 +1,4 @@
+import { binarySearch } from '../../raft/binary-search.js'
 import { Fifo } from './fifo.js'
 
 export interface Step {
@@ -68,12 +69,7 @@ export class StepQueue {
 
   /** A line comes after those that have used as much. */
   #insert (line: Line): void {
-    let [low, high] = [0, this.#order.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#order[middle].used > line.used) low = middle + 1
-      else high = middle
-    }
-    this.#order.splice(low, 0, line)
+    const position = binarySearch(0, this.#order.length, at => this.#order[at].used > line.used)
+    this.#order.splice(position, 0, line)
   }
 }

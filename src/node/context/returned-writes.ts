@@ -1,4 +1,5 @@
 import { BusyError } from '../../errors.js'
+import { dropOldest } from '../../base/drop-oldest.js'
 import { holdsWrites } from '../../base/failures.js'
 import { senderOfId } from '../../protocol/repeated-write.js'
 import { withHint } from '../../wire/index.js'
@@ -27,7 +28,7 @@ export class ReturnedWrites {
     const key = keyOf(peer, once.id)
     this.#rounds.delete(key)
     this.#rounds.set(key, round)
-    if (this.#rounds.size > MAX_SENDERS) this.#rounds.delete(this.#rounds.keys().next().value as string)
+    dropOldest(this.#rounds, MAX_SENDERS)
   }
 }
 
