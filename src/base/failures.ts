@@ -1,4 +1,4 @@
-/** What the failure of an attempt means. Its outcome is a field of the error, and all else is in this table. */
+/** Classifies the errors of failed attempts in one table. Only the outcome is not here, because each error carries its own. */
 import {
   BusyError, ClosedError, DiskFullError, EncryptionKeyError, factsOf, ForeignClusterError, GroupFailedError, InvalidArgumentError, isError,
   LeaseLostError, LeaseNotFoundError, MembershipError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError,

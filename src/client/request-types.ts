@@ -36,7 +36,7 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly explain?: (error: unknown, peer: PeerId) => unknown
 }
 
-/** What the search and the attempts of a client share. */
+/** The parts of a client that it needs both to search for a member and to send requests. */
 export interface RequestParts {
   readonly init: ClientInit
   readonly routing: ClientRouting

@@ -7,7 +7,7 @@ import type { ForeignClusterError, RaftMeshError } from '../errors.js'
 import type { SendOptions } from '../protocol/requests.js'
 import type { PeerId } from '@libp2p/interface'
 
-/** Returns what checks the claim of another group to be the successor. Undefined if the client does not judge that itself. */
+/** Returns the check for another group's claim to be the successor, or undefined if the client does not judge such claims. */
 export function claimCheckOf (
   { init, routing, signal }: Pick<RequestParts, 'init' | 'routing' | 'signal'>, warn: (message: string) => void
 ): ClaimCheck | undefined {

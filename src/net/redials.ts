@@ -10,7 +10,7 @@ import type { PeerId } from '@libp2p/interface'
 const QUIET_MS = 1_500
 /** Time for the response to a probe, in ms. It is given before the dial, and again after it. */
 const ANSWER_MS = 750
-/** The same before the dial, if another connection of this node has just seemed dead. */
+/** Replaces `ANSWER_MS` before the dial if another connection of this node has just seemed dead. */
 const SUSPECT_ANSWER_MS = ANSWER_MS / 2
 /** Pauses between the dials of one peer. */
 const DIAL_AGAIN = { minMs: 250, maxMs: 2_000 }

@@ -57,7 +57,7 @@ export class Progress {
   next: number
   /** In `probe`: an append is in flight. The next one is sent after the reply, or after a heartbeat tick. */
   probeSent = false
-  /** That append has entries. They may take long on a slow link, so a retry does not repeat them. */
+  /** True if the probe that was sent carries entries. A retry leaves them out, because they may still be on their way over a slow link. */
   probeHasEntries = false
   /** First index of the {@link LogFetch} that is running. 0: none. */
   fetching = 0

@@ -7,7 +7,7 @@ import type { Lane } from './lanes.js'
 
 /** Size of a batch. A larger message crosses in pieces. */
 export const BATCH_BYTES = 64 << 10
-/** With so many bytes that the other side has not taken, a pipe is congested. */
+/** A pipe is congested when this many bytes wait for the other side. */
 export const CONGESTED_BYTES = 4 << 20
 /** Counted for each value besides its content. */
 const VALUE_BYTES = 8

@@ -4,7 +4,7 @@ import type { SpawnedNode } from '../../../src/spawn/index.js'
 
 export type NodeKind = 'spawnNode' | 'createNode'
 
-/** What the neighbours have achieved in an event. */
+/** Counts the calls that the neighbouring namespaces made during an event. */
 export interface Work {
   readonly calls: number
   /** Number of failed calls of a flood, by the name of the error. */

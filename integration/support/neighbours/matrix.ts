@@ -8,11 +8,11 @@ import type { MemberReport, QuietReport } from './application-process.js'
 import type { Setting } from './applications.js'
 import type { Rounds } from './meter.js'
 
-/** What a bystander has seen. Times are in ms. */
+/** The latencies and failures that a bystander measured during an event. Times are in ms. */
 export interface Service {
-  /** Of the writes. */
+  /** Median duration of a write. */
   readonly medianMs: number
-  /** Of all calls. */
+  /** Duration of the slowest call of any kind. */
   readonly longestMs: number
   /** Longest time without a cron run. */
   readonly cronGapMs: number
@@ -24,9 +24,9 @@ export interface Service {
 
 /** The course of a restart. Times are in ms. */
 export interface Outage {
-  /** Until all nodes run. */
+  /** Time until all nodes run again. */
   readonly startMs: number
-  /** From then until both bystanders have a lock and a cron run. */
+  /** Time after `startMs` until both bystanders hold a lock and have run a cron job. */
   readonly joinMs: number
   /** Number of neighbours that a node has opened before the bystander. */
   readonly openedBefore: number
@@ -53,7 +53,7 @@ export interface RowResult extends Work {
 
 /** A shorter event is observed for this long, so that it meets some calls. */
 const MIN_WINDOW_MS = 1_000
-/** By how much a gap between cron runs may exceed the twin's. */
+/** A gap between cron runs may be this much longer than the twin's gap. */
 const CRON_SLACK_MS = 3_000
 
 /** Runs rows one after the other. Each gets new applications, but they share the twin. */

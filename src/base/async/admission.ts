@@ -1,6 +1,6 @@
 import type { Scheduler } from './scheduler.js'
 
-/** Wait of a step of upkeep from which the node has admitted enough such work, in ms. */
+/** The node has admitted enough work when a step of upkeep waits this long, in ms. */
 export const ADMISSION_DELAY_MS = 50
 
 export type UpkeepDelay = Pick<Scheduler, 'upkeepDelayMs'>

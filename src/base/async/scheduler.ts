@@ -143,7 +143,7 @@ export class Scheduler {
   async #runSteps (): Promise<void> {
     this.#isStepping = true
     try {
-      // Or the first step would pay for the reactions of earlier work.
+      // Let the reactions of earlier work run now, so that their time is not charged to the first step.
       await this.#reactions()
       let now = this.#clock.now()
       let reactedAt = now

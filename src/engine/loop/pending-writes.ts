@@ -57,7 +57,7 @@ export type DurableWrite = Pick<MergedWrite, 'messages' | 'acks' | 'install'>
 interface Compaction { readonly compactTo: { readonly index: number, readonly term: number } }
 type Item = { readonly bytes: number } & (Compaction | { readonly write: StorageWrite, readonly install: SnapshotInstall | undefined })
 
-/** What a write, and each of its entries, counts for in a batch besides the entries' data. */
+/** Overhead of each write and of each entry, in bytes. The size of a batch includes it, as well as the data of the entries. */
 const WRITE_BYTES = 256
 const ENTRY_BYTES = 64
 
@@ -80,9 +80,9 @@ export class PendingWrites {
    */
   get urgent (): boolean { return this.#urgent }
 
-  /** What the waiting writes count for in a batch. */
+  /** Size of the waiting writes, with their overhead. */
   get bytes (): number { return this.#added - this.#removed }
-  /** What all writes that wait no more have counted for. */
+  /** Total size of all writes that have left this queue, with their overhead. */
   get removedBytes (): number { return this.#removed }
 
   /** Size of the entries that wait. */

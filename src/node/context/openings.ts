@@ -110,7 +110,7 @@ export class Openings {
     this.scheduler.promote(first?.namespace)
   }
 
-  /** Not at once, so that the order also holds among the joins that a program makes together. */
+  /** Defers the start, so that joins which a program makes together also open in order. */
   #startSoon (): void {
     if (this.#isDue) return
     this.#isDue = true

@@ -21,7 +21,7 @@ const COST = { fixed: 128, notes: 3 }
 /** The remembered entries of one group, the oldest first. */
 interface Holding {
   readonly entries: Fifo<RememberedEntries>
-  /** Those of the entries that still have a large result. */
+  /** The items of `entries` that still hold a large result. */
   large: Fifo<RememberedEntries> | undefined
   entryBytes: number
   resultBytes: number

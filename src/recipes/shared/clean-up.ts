@@ -60,7 +60,7 @@ export function whenCleanedUp (handle: object): Promise<void> | undefined {
 
 /**
  * Waits for the release at the end of an `await using` block, for at most the timeout of one request. The release then goes on in the
- * background. Never rejects, because that would hide the one that the block has thrown.
+ * background. Never rejects, because that would hide the error that the block has thrown.
  */
 export async function disposeInTime (context: CleanUpContext, what: string, releasing: Promise<void>): Promise<void> {
   let hasEnded = false

@@ -12,7 +12,7 @@ const MAX_BATCH_BYTES = 128 * 1024
 /** Bytes of a slice. Closing the store waits until a slice is compacted. */
 const SLICE_BYTES = 32 * 1024 * 1024
 
-/** What the namespaces of a node share when they seal their records again. They all begin at the moment of a change of key. */
+/** Limits how fast a node seals its records again. Its namespaces share the limit, because a change of key starts them all at once. */
 export interface ResealPace {
   readonly share?: Share | undefined
   /** Limits the pages that are read and written at a time. The store's threads and its writer would serve nobody else otherwise. */

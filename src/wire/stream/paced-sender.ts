@@ -1,7 +1,7 @@
 import { UNLIMITED_SHARE } from '../../base/async/scheduler.js'
 import type { Scheduler, Share } from '../../base/async/scheduler.js'
 
-/** So many bytes are sent without a turn, because that costs less than the wait. */
+/** Up to this many bytes are sent at once, because sending them costs less than waiting for a turn. */
 export const UNPACED_BYTES = 16 * 1024
 
 /** The queue of one stream. */

@@ -3,7 +3,7 @@ import type { Life } from './life.js'
 import type { Random } from '../random.js'
 import type { SchedulerClock } from '../../../src/base/async/scheduler.js'
 
-/** What the work between two looks at the scheduler's clock costs. */
+/** The simulated cost of the work that runs between two readings of the scheduler's clock. */
 export interface StepCosts {
   /** The chance that it uses up the round. */
   readonly chance: number
