@@ -1,4 +1,5 @@
 import { Fifo } from '../base/async/fifo.js'
+import { FEW_MESSAGES } from '../base/async/steps.js'
 import { decode } from './frames.js'
 import { AHEAD, LaneGate } from './lanes.js'
 import type { Frame, Route } from './frames.js'
@@ -74,7 +75,8 @@ export class Inbox<Message> {
   #serve (line: Line<Message>, hasTurn: boolean): void {
     for (let frame = line.frames.first; frame !== undefined; frame = line.frames.first, hasTurn = false) {
       if (!this.#isFinishing && this.host.isHeld(line.lane)) return void this.#held.add(line)
-      if (!this.#isFinishing && !hasTurn) {
+      const followsFew = frame.isUpkeep !== true && line.messages !== undefined && line.messages.length <= FEW_MESSAGES
+      if (!this.#isFinishing && !hasTurn && !followsFew) {
         const share = this.host.shareOf(frame)
         // Most of the work of upkeep is in promise reactions, and only a step counts those.
         if (frame.isUpkeep === true || share.isOver) return this.#awaitTurn(line, share)

@@ -125,6 +125,15 @@ it('a lone small call is answered without a round of the event loop', async () =
   expect(result).toBe(1)
 })
 
+it.each([[3, 1], [20, 20]])('%i calls of one turn begin in %i turns of a child that has used up its round', async (count, turns) => {
+  const begunIn = new Set<number>()
+  const { app, child, runUntil } = connect({ write: () => { begunIn.add(turn); child.now += 2 * ROUND_MS } })
+  let turn = 0
+  const calls = Promise.all(times(count, async () => await app.calls.call('write', [], { lane: '/a' })))
+  await runUntil(Promise.all([calls, (async () => { for (; turn < 200; turn++) await nextTurn(systemClock) })()]))
+  expect(begunIn.size).toBe(turns)
+})
+
 it('a long list crosses in parts', async () => {
   const page = { rows: times(10 * PART_ITEMS + 1, n => n % 7 === 0 ? undefined : { n }), refused: [1], more: true }
   const { app, runUntil } = connect({ scan: () => new Plain(page) })

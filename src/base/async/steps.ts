@@ -27,6 +27,12 @@ const FEW_ITEMS = 16
 /** Returns whether a loop offers a pause before the item at `index`. A short loop offers none, so a small call never waits. */
 export const mayPauseAt = (index: number): boolean => index > 0 && index % FEW_ITEMS === 0
 
+/**
+ * So many messages that arrive together begin together. They are mostly the calls of one turn, such as a push and an acknowledgement,
+ * and a pause between them would cost a second log entry.
+ */
+export const FEW_MESSAGES = 4
+
 /** Runs steps to their end, without a pause. */
 export function finishSteps<T> (work: Work<T>): T {
   if (!isSteps(work)) return work

@@ -1,3 +1,4 @@
+import { FEW_MESSAGES } from '../../base/async/steps.js'
 import { unshared } from '../../base/bytes.js'
 import { SharedLimit } from '../../base/load/shared-limit.js'
 import {
@@ -152,10 +153,10 @@ export class CommandStream {
       // A sealed request can only be cancelled by a sealed message of the same namespace.
       if (context?.envelope?.namespace === envelope?.namespace) context?.abort(new ClosedError('the caller cancelled the request'))
     }
-    for (const request of requests) this.#take(request, envelope, requests.length === 1)
+    for (const request of requests) this.#take(request, envelope, requests.length > FEW_MESSAGES)
   }
 
-  #take (request: Request, envelope: Envelope | undefined, isAlone: boolean): void {
+  #take (request: Request, envelope: Envelope | undefined, isBurst: boolean): void {
     if (envelope === undefined && this.#refuseUnsealed(request)) return
     const size = requestBytes(request)
     const { namespace } = request
@@ -169,7 +170,7 @@ export class CommandStream {
     const context = new Context(this.peer, envelope)
     this.#contexts.set(request.id, context)
     copyBytes(request)
-    if (isRenewal(request) || this.#turns?.mustWait(namespace, isAlone) !== true) this.#begin(request, context, size)
+    if (isRenewal(request) || this.#turns?.mustWait(namespace, isBurst) !== true) this.#begin(request, context, size)
     else this.#turns.add(namespace, () => { this.#begin(request, context, size) })
   }
 

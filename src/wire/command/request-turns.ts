@@ -9,9 +9,9 @@ export class RequestTurns {
   /** `onError` gets what a request throws when it begins in a turn. */
   constructor (private readonly scheduler: Pick<Scheduler, 'serving'>, private readonly onError: (error: unknown) => void) {}
 
-  /** Returns whether a request needs a turn. One that came alone waits only for earlier ones of its namespace. */
-  mustWait (namespace: string, isAlone: boolean): boolean {
-    return this.#waiting.has(namespace) || (!isAlone && this.scheduler.serving(namespace).isOver)
+  /** Returns whether a request needs a turn. One that came in no burst waits only for earlier ones of its namespace. */
+  mustWait (namespace: string, isBurst: boolean): boolean {
+    return this.#waiting.has(namespace) || (isBurst && this.scheduler.serving(namespace).isOver)
   }
 
   add (namespace: string, begin: () => void): void {

@@ -160,6 +160,14 @@ describe('a command stream with a scheduler', () => {
     expect(begun.filter(id => id <= 500 || id === 502)).toEqual([...times(500, 0).map((_, i) => i + 1), 502])
   })
 
+  it('begins a few requests together although the round is over, so that they can share a log entry', async () => {
+    const begun: number[] = []
+    const { scheduler } = scheduled(() => 10 * begun.length)
+    const { ask } = await serve({ scheduler, handle: async ({ id }) => { begun.push(id); return {} } })
+    await ask(times(3, put(QUIET)))
+    expect(begun).toEqual([1, 2, 3])
+  })
+
   it('serves a single small request without a round', async () => {
     const { scheduler, rounds } = scheduled(() => 0)
     const { stream, ask } = await serve({ scheduler })
