@@ -69,6 +69,7 @@ export const SLOW = [
   'integration/api/locks.test.ts',
   'integration/api/machine-queries.test.ts',
   'integration/api/machine-versions.test.ts',
+  'integration/api/main-uses.test.ts',
   'integration/api/other-callers.test.ts',
   'integration/api/package.test.ts',
   'integration/api/printing.test.ts',
