@@ -43,6 +43,20 @@ it('a process of the README finishes its cron run at SIGTERM, and the job goes o
   await Promise.any([start(directory, lines[running]).until(/run ended/), programs[1 - running].until(/run began/)])
 })
 
+it('the four uses of the README run as printed', async () => {
+  const [, uses] = /^## Four main uses\n\n```ts\n([^]*?)^```$/m.exec(await readme()) ?? expect.fail('The README does not show the four uses')
+  const app = `
+    import { createNode, generateEncryptionKey } from 'raftmesh'
+    const KEY = generateEncryptionKey()
+    await using node = await createNode({ dataDir: './data' })
+    ${uses}
+    console.log(await orders.getText('order/1'), await jobs.getText('last-invoice'), (await jobs.cron.get('report'))?.name)`
+  expect(await compile(directory, [['app.mts', app]])).toBe('')
+  const program = start(directory, 'node app.mjs')
+  await program.until(/^tea 1 report$/m)
+  expect(await program.exit).toEqual([0, null])
+})
+
 it('the tsconfig.json of the guide compiles a fenced transaction on a typed view', async () => {
   const app = `
     import { spawnNode } from 'raftmesh/spawn'

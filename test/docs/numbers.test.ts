@@ -37,6 +37,13 @@ describe('the numbers in the manual are those of the code', () => {
     expect(page('security.md')).toContain(`for the others every ${TRACK_MS / 1_000} s`)
   })
 
+  it('for the threshold of formation', () => {
+    const seconds = bootstrap.timeout / 1_000
+    expect(page('../README.md').replaceAll(/\s+/g, ' ')).toContain(`threshold: ${bootstrap.threshold * 100} % of a timeout of ${seconds} s`)
+    expect(page('guide/forming.md')).toContain(`\`bootstrap.timeout\` (${seconds} s)`)
+    expect(page('guide/forming.md')).toContain(`\`bootstrap.threshold\`, by default ${bootstrap.threshold}.`)
+  })
+
   it('for the versions of formats and protocols', () => {
     const rows = rowsOf(page('upgrades.md'), 'what', 'number now')
     expect(Object.fromEntries(rows.map(([what, number]) => [what, number]))).toEqual({
@@ -129,4 +136,12 @@ describe('the numbers in the manual are those of the code', () => {
     const expected = Object.entries(QUEUE_SETTINGS.defaults).map(([name, value]) => [name, [value]])
     expect(defaultsIn(page('reference/options.md'), 'setting')).toEqual(Object.fromEntries(expected))
   })
+})
+
+it('each figure of the README is on the page on performance, in one row with that of etcd', () => {
+  const measured = page('performance.md').split('\n').filter(line => line.startsWith('|')).map(numbersIn)
+  const rows = rowsOf(page('../README.md'), 'three members with a key, on two shared cores')
+  const pairs = rows.flatMap(([, ours, etcd]) => numbersIn(ours).map((figure, i) => [figure, numbersIn(etcd)[i]]))
+  expect(pairs.length).toBeGreaterThan(3)
+  expect(pairs.filter(pair => !measured.some(row => pair.every(figure => row.includes(figure))))).toEqual([])
 })
