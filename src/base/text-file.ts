@@ -24,6 +24,7 @@ export class TextFileDecoder {
   /** `behind` gets each block after `ahead`. So if `ahead` fails, `behind` still has the state from before that block. */
   #decoders: { readonly ahead: Decoder, readonly behind: Decoder } | undefined
   #line = 1
+  #isMarked = false
 
   /** @param encoding - encoding of a file without a byte order mark, such as `windows-1252` */
   constructor (encoding?: string) {
@@ -33,6 +34,9 @@ export class TextFileDecoder {
       throw new InvalidArgumentError(`The encoding "${encoding}" is unknown: use a name such as windows-1252 or shift_jis`, { cause })
     }
   }
+
+  /** Whether the file begins with a byte order mark. The encoding that was named then has no effect. */
+  get isMarked (): boolean { return this.#isMarked }
 
   /**
    * Returns the text of the next piece.
@@ -46,7 +50,10 @@ export class TextFileDecoder {
         this.#head = copyOf(piece)
         return ''
       }
-      const encoding = encodingOf(piece, this.#named)
+      const marked = markedEncoding(piece)
+      this.#isMarked = marked !== undefined
+      if (marked === 'utf-32') throw new NotTextError('Line 1 begins with the byte order mark of UTF-32: save the file as UTF-8')
+      const encoding = marked ?? this.#named ?? unmarkedEncoding(piece)
       this.#decoders = { ahead: new TextDecoder(encoding, { fatal: true }), behind: new TextDecoder(encoding, { fatal: true }) }
     }
     const { ahead, behind } = this.#decoders
@@ -99,14 +106,14 @@ export function tryDecodeText (bytes: Uint8Array): string | undefined {
   }
 }
 
-function encodingOf ([a, b, c, d]: Uint8Array, named: string | undefined): string {
-  if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0 && c === 0xfe && d === 0xff)) {
-    throw new NotTextError('Line 1 begins with the byte order mark of UTF-32: save the file as UTF-8')
-  }
+function markedEncoding ([a, b, c, d]: Uint8Array): string | undefined {
+  if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0 && c === 0xfe && d === 0xff)) return 'utf-32'
   if (a === 0xef && b === 0xbb && c === 0xbf) return 'utf-8'
   if (a === 0xff && b === 0xfe) return 'utf-16le'
-  if (a === 0xfe && b === 0xff) return 'utf-16be'
-  if (named !== undefined) return named
+  return a === 0xfe && b === 0xff ? 'utf-16be' : undefined
+}
+
+function unmarkedEncoding ([a, b, c, d]: Uint8Array): string {
   // UTF-16 without a mark. Every file that is read here begins with ASCII.
   if (b === 0 && d === 0) return 'utf-16le'
   return a === 0 && c === 0 ? 'utf-16be' : 'utf-8'

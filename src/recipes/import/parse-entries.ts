@@ -4,6 +4,7 @@ import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
 import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
+import { DECODE, fieldAdvice, marksEncoded } from './field-advice.js'
 import { checkTtl } from './import-entries.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { SourceFields } from '../../base/json-source.js'
@@ -80,7 +81,11 @@ async function * textOf (source: AsyncIterable<Uint8Array | string>, decoder: Te
     yield decoder.decode(new Uint8Array(0), { isLast: true })
   } catch (error) {
     if (!(error instanceof NotTextError)) throw error
-    throw new InvalidArgumentError(`${error.message}, or name its encoding, such as --encoding windows-1252 (option encoding)`)
+    // A byte order mark overrides the option.
+    if (decoder.isMarked) throw new InvalidArgumentError(error.message)
+    // Windows-1252 accepts any bytes, so it would silently garble a file in which only one line is damaged.
+    throw new InvalidArgumentError(`${error.message}. If the whole file has another encoding, name that, ` +
+      'such as --encoding windows-1252 (option encoding). If only this line is wrong, correct it')
   }
 }
 
@@ -135,7 +140,7 @@ class EntryParser {
   /** Reads the list of a response entry by entry, because all keys are in one line. `names`: the fields that the response may have. */
   async * #response ({ line, fields, isOpen }: ParsedObject, format: EntryFormat, names: readonly string[]): AsyncGenerator<ImportedEntry> {
     const { json } = this
-    const checkFields = (): void => { this.#checkFields(line, fields, name => names.includes(name)) }
+    const checkFields = (): void => { this.#checkFields(line, fields, format, name => names.includes(name)) }
     checkFields()
     if (!isOpen) return
     yield * this.#array(this.format ?? format)
@@ -187,7 +192,7 @@ class EntryParser {
     if (key === undefined || key.length === 0 || value === undefined) throw incomplete(line, fields)
     if (this.format === undefined && this.#texts !== 'other') this.#noteText(value)
     const isRow = format === 'plain' && fields.has('modRevision')
-    this.#checkFields(line, fields, (name, source) => {
+    this.#checkFields(line, fields, format, (name, source) => {
       return KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true || (isRow && ROW_FIELDS.includes(name))
     })
     if (isRow && (fields.get('lease') ?? '0') !== '0' && !this.ignored.includes('lease')) {
@@ -207,11 +212,18 @@ class EntryParser {
     else if (value.endsWith('=') && isUtf8(bytes)) this.#texts = 'base64'
   }
 
-  #checkFields (line: number, fields: SourceFields, isKnown: (name: string, source: string) => boolean): void {
+  #checkFields (line: number, fields: SourceFields, format: EntryFormat, isKnown: (name: string, source: string) => boolean): void {
     for (const [name, source] of fields) {
-      if (isKnown(name, source) || this.ignored.includes(name)) continue
-      throw new InvalidArgumentError(`Line ${line} has the field ${quote(name)}, which cannot be stored with a key: ` +
-        `remove it, or leave it out with --ignore-field ${quote(name).slice(1, -1)} (option ignoreFields)`)
+      if (isKnown(name, source)) continue
+      if (!this.ignored.includes(name)) {
+        throw new InvalidArgumentError(`Line ${line} has the field ${quote(name)}, which cannot be stored with a key: ` +
+          fieldAdvice(name, source, format === 'plain'))
+      }
+      // A field such as "type" may look harmless in the first entry, and name an encoding only in a later one.
+      if (format === 'plain' && fields.has('value') && marksEncoded(name, source)) {
+        warnOnce('RAFTMESH_BASE64', `The ignored field ${quote(name)} seems to say that some entries are encoded, ` +
+          `but they are stored as they are. To store what they stand for, ${DECODE}`)
+      }
     }
   }
 }
@@ -257,8 +269,11 @@ function bytesOf ({ line, fields }: ParsedObject, name: string): Uint8Array | un
     const rest = text.slice(text.length - text.length % 4).replaceAll('+', '-').replaceAll('/', '_')
     if (Buffer.from(rest, 'base64').toString('base64url') === rest) return new Uint8Array(bytes)
   }
-  throw new InvalidArgumentError(`Line ${line} has a "${name}" that is not base64: encode it, ` +
-    'or give text in "key" and "value" with --format plain (option format)')
+  // The format applies to all entries, so the others would be stored undecoded.
+  const advice = name.endsWith('Base64')
+    ? `, or give text in "${name.replace('Base64', '')}"`
+    : '. Use --format plain (option format) only if no entry of the file is base64'
+  throw new InvalidArgumentError(`Line ${line} has a "${name}" that is not base64: encode it${advice}`)
 }
 
 function incomplete (line: number, fields?: SourceFields): InvalidArgumentError {

@@ -167,3 +167,68 @@ it('is a step of a pipeline, and ends with its signal', async () => {
   expect(await pipeline(Readable.from([file]), parseEntries, collect)).toEqual([{ key: 'a', value: '1' }])
   await expect(collect(parseEntries(Readable.from([file]), { signal: AbortSignal.abort(new Error('enough')) }))).rejects.toThrow('enough')
 })
+
+describe('advice', () => {
+  const refusalOf = async (file: string | Buffer, options?: ParseEntriesOptions): Promise<string> =>
+    await parseInPieces(file, Infinity, options).then(() => 'no refusal', (error: Error) => error.message)
+  const rowWith = (fields: object): string => linesOf([{ key: 'a', value: base64('one'), ...fields }])
+
+  it.each([
+    { base64: true }, { base64: false }, { isBase64Encoded: true }, { b64: 1 }, { encoding: 'base64' }, { encoding: 'utf8' }, { enc: 'x' },
+    { 'Content-Encoding': 'br' }, { key_encoding: 'hex' }, { value_base64: 'Mg==' }, { binary: true }, { hex: true }, { compressed: true },
+    { encrypted: true }, { charset: 'latin1' }, { type: 'base64' }, { format: 'HEX' }
+  ])('never leaves out %j, which says how an entry is encoded', async fields => {
+    const entry = { key: 'a', value: base64('one'), ...fields }
+    const files = [[entry], [[entry]], [{ rows: [entry] }], [{ ...fields, rows: [] }], [[{ ...entry, flags: 0 }]], [{ kvs: [{ ...kvs[0], ...fields }] }]]
+    for (const file of files) {
+      const message = await refusalOf(linesOf(file))
+      expect(message).toContain('rename "value" to "valueBase64"')
+      expect(message).not.toMatch(/ignore/i)
+    }
+  })
+
+  it('stores the decoded value once it is followed', async () => {
+    await expectEntries(linesOf([{ key: 'a', valueBase64: base64('one') }, { key: 'b', value: 'two' }]), [['a', 'one'], ['b', 'two']])
+    expect(await refusalOf(JSON.stringify([{ ...consul[0], base64: true }]))).toContain('use --format plain')
+  })
+
+  it.each([{ owner: 'ann' }, { type: 'user' }, { format: 'a4' }, { currency: 'EUR' }, { hexColor: 'ff0000' }, { reference: 7 }])(
+    'leaves out the harmless field %j', async fields => {
+      using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+      const [name] = Object.keys(fields)
+      expect(await refusalOf(rowWith(fields))).toMatch(new RegExp(`leave it out with --ignore-field ${name} \\(option ignoreFields\\)$`))
+      await expectEntries(rowWith(fields), [['a', base64('one')]], { ignoreFields: [name] })
+      expect(warn).not.toHaveBeenCalled()
+    })
+
+  it('warns once if an ignored field says that an entry is encoded', async () => {
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    await parseInPieces(rowWith({ kind: 'text', base64: false }), Infinity, { ignoreFields: ['kind', 'base64'] })
+    await parseInPieces(linesOf([{ key: 'a', valueBase64: 'Mg==', base64: true }]), Infinity, { ignoreFields: ['base64'] })
+    await parseInPieces(rowWith({ base64: true }), Infinity, { format: 'consul', ignoreFields: ['base64'] })
+    expect(warn).not.toHaveBeenCalled()
+    await expectEntries(rowWith({ kind: 'base64' }), [['a', base64('one')]], { ignoreFields: ['kind'] })
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('"kind" seems to say'), expect.objectContaining({ code: 'RAFTMESH_BASE64' }))
+  })
+
+  it.each([
+    [{ namespace: 'team' }, 'overwrite each other'], [{ deleted: true }, 'are then stored too'], [{ expiresAt: 5 }, 'do not expire']
+  ])('says what is lost without %j', async (fields, loss) => { expect(await refusalOf(rowWith(fields))).toContain(loss) })
+
+  it.each([['created by', " 'created by'"], ['$id', " '$id'"], ["o'clock", " 'o'\\''clock'"], ['-x', '=-x']])(
+    'writes the field %s as a shell needs it', async (name, written) => {
+      expect(await refusalOf(rowWith({ [name]: 1 }))).toContain(`--ignore-field${written} `)
+    })
+
+  it('does not change the format or the encoding of a whole file for one damaged entry', async () => {
+    expect(await refusalOf(JSON.stringify([consul[0], { ...consul[1], value: '?' }]))).toContain('only if no entry of the file is base64')
+    expect(await refusalOf('{"key":"b","valueBase64":"?"}')).toMatch(/or give text in "value"$/)
+    expect(await refusalOf(Buffer.from('{"key":"\xc3\xbc","value":"\xfc"}', 'latin1'))).toContain('If only this line is wrong, correct it')
+  })
+
+  it('names no encoding for a file with a byte order mark, which overrides it', async () => {
+    for (const file of ['\xef\xbb\xbf{"key":"\xfc"}', '\xff\xfe\0\0{\0\0\0']) {
+      expect(await refusalOf(Buffer.from(file, 'latin1'))).toMatch(/save the file as UTF-8$/)
+    }
+  })
+})
