@@ -1,4 +1,5 @@
 import { commands, isCommand, subcommands } from './args.js'
+import { COMMAND_GROUPS } from './command-groups.js'
 import { DASHES } from './shared-options.js'
 import { FORMS } from '../base/values.js'
 import type { CommandName } from './args.js'
@@ -14,14 +15,14 @@ export function helpText (topic?: string): string {
   return topic !== undefined && isCommand(topic) ? helpOn(topic) : overview(topic)
 }
 
-/** Lists all commands, or those of a group. */
+/** Lists all commands under their headings, or the subcommands of a group such as `cron`. */
 function overview (group: string | undefined): string {
-  const names = group === undefined ? Object.keys(commands) as CommandName[] : subcommands(group)
-  const width = Math.max(...names.map(name => usage(name, commands[name]).length))
+  const sections = Object.entries(group === undefined ? COMMAND_GROUPS : { Usage: subcommands(group) })
+  const width = Math.max(...sections.flatMap(([, names]) => names).map(name => usage(name, commands[name]).length))
+  const line = (name: CommandName): string => `  raftmesh ${usage(name, commands[name]).padEnd(width)}   ${commands[name].summary}`
   return [
     'raftmesh: peer-to-peer, namespaced consensus', '',
-    'Usage:',
-    ...names.map(name => `  raftmesh ${usage(name, commands[name]).padEnd(width)}   ${commands[name].summary}`), '',
+    ...sections.flatMap(([heading, names]) => [`${heading}:`, ...names.map(line), '']),
     'raftmesh help COMMAND (or COMMAND --help) lists its options.',
     `${DASHES[0]?.toUpperCase()}${DASHES.slice(1)}`,
     'Exit codes: 0 success, 1 failure (get: no value), 2 wrong usage. ' +

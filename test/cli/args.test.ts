@@ -94,6 +94,17 @@ describe('parseCommand', () => {
       for (const option of Object.keys(commands[name].options)) expect(helpText(name)).toContain(`--${option}`)
     }
   })
+
+  it('lists every command once, under a heading, with the everyday ones first', () => {
+    const sections = helpText().split('\n\n').slice(1, -1).map(section => section.split('\n'))
+    for (const [heading, ...lines] of sections) {
+      expect(heading).toMatch(/^[A-Z][a-z ,]+:$/)
+      expect(lines.length).toBeLessThanOrEqual(15)
+    }
+    const listed = sections.flatMap(([, ...lines]) => lines.map(line => /^ {2}raftmesh ([a-z-]+(?: [a-z][a-z-]*)?) /.exec(line)?.[1]))
+    expect(listed.toSorted(), 'Give each command one heading in src/cli/command-groups.ts').toEqual(Object.keys(commands).sort())
+    expect(listed.slice(0, 5)).toContain('status')
+  })
 })
 
 describe('start', () => {
