@@ -18,6 +18,26 @@ async function run (nodes: LocalNodes, ...argv: string[]): Promise<number | stri
   return await execute(parsed, { signal: AbortSignal.timeout(50_000), output: { out: () => {}, err: () => {} } }).catch(errorText)
 }
 
+/** Runs a command on the node `a`, and returns its standard output. */
+async function printed (nodes: LocalNodes, ...argv: string[]): Promise<string> {
+  const lines: string[] = []
+  const parsed = parseCommand([...argv, '--data', join(nodes.directory, 'a')]) as Parsed
+  await execute(parsed, { signal: AbortSignal.timeout(50_000), output: { out: line => { lines.push(line) }, err: () => {} } })
+  return lines.join('\n')
+}
+
+it('status names the leader by its peer id if another member has its name, and keeps the name in JSON', async () => {
+  await using nodes = await LocalNodes.start([])
+  const [a, b] = [await nodes.add('a', { name: 'host' }), await nodes.add('b', { name: 'host' })]
+  const cluster = await a.join(NS, alone)
+  await cluster.ready(WAIT)
+  expect(await printed(nodes, 'status')).toMatch(/\n\/raft\/checked +leader +host /)
+  await b.join(NS, { preset: 'local', bootstrap: { mode: 'join' } })
+  await expect.poll(() => cluster.members().map(({ name }) => name), WAIT).toEqual(['host', 'host'])
+  expect(await printed(nodes, 'status')).toMatch(new RegExp(`\n${NS} +leader +${a.peerId.toString()} `))
+  expect(JSON.parse(await printed(nodes, 'status', '--json'))).toMatchObject({ namespaces: [{ leaderName: 'host' }] })
+})
+
 it('a split fails status and ready of the command line, but neither the probe nor ready()', async () => {
   await using nodes = await LocalNodes.start(['a', 'b'])
   const [cluster] = await Promise.all(nodes.all.map(async node => await node.join(NS, alone)))

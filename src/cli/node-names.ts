@@ -10,6 +10,16 @@ export async function nodeNames (client: MemberSource, signal: AbortSignal): Pro
   return new Map(answer?.members.map(({ peer, name }) => [peer.toString(), name]))
 }
 
+/**
+ * Returns a function that names a node by its name if no other node has it, and otherwise by its peer id. The default name is the host
+ * name, which all nodes on one machine share.
+ */
+export function distinctNamer (names: ReadonlyMap<string | undefined, string | undefined>): (peer: string) => string {
+  const counts = new Map<string | undefined, number>()
+  for (const name of names.values()) counts.set(name, (counts.get(name) ?? 0) + 1)
+  return peer => (counts.get(names.get(peer)) === 1 ? names.get(peer) : undefined) ?? peer
+}
+
 /** Prints the node names of holders to standard error. It is for tables whose last column is free text, which no column can follow. */
 export async function nameHolders (
   client: MemberSource, items: ReadonlyArray<{ readonly holder?: string | undefined }>, { signal, output, json }: DataContext

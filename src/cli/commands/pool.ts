@@ -3,6 +3,7 @@ import { mebibytes } from '../../base/values.js'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { progressOf, readShare } from '../../pool/drain-progress.js'
 import { keyRing } from '../key-file.js'
+import { distinctNamer } from '../node-names.js'
 import { printLines, table, toJson } from '../output.js'
 import { askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, requestTimeout } from '../reach.js'
@@ -37,10 +38,8 @@ function withPool (handler: PoolHandler): Command['run'] {
 
 /** Returns a function that names nodes: by their name if no other node has it, and otherwise by their peer id. */
 function namer (nodes: readonly PoolNode[]): (peers: readonly string[]) => string {
-  const byName = new Map<string | undefined, number>()
-  for (const { name } of nodes) byName.set(name, (byName.get(name) ?? 0) + 1)
-  const names = new Map(nodes.map(({ peer, name }) => [peer, byName.get(name) === 1 ? name : undefined]))
-  return peers => peers.map(peer => names.get(peer) ?? peer).sort().join(' ') || '-'
+  const nameOf = distinctNamer(new Map(nodes.map(({ peer, name }) => [peer, name])))
+  return peers => peers.map(nameOf).sort().join(' ') || '-'
 }
 
 const listNames: PoolHandler = async (admin, _parsed, { signal, output, json }) => {

@@ -4,6 +4,7 @@ import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { isShuttingDown } from '../../base/group-safety.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
+import { distinctNamer } from '../node-names.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
@@ -85,7 +86,7 @@ function memberLines (
   namespace: string, { members, leader, term, clusterId, provisional }: RemoteMembers,
   { faultTolerance, faults = [], unreachable = [], relayed = [] }: Availability
 ): string[] {
-  const nameOf = (peer: string): string => members.find(member => member.peer.toString() === peer)?.name ?? peer
+  const nameOf = distinctNamer(new Map(members.map(({ peer, name }) => [peer.toString(), name])))
   const rows = members.map(({ peer, name = '-', voter, incarnation, addresses }) => [
     peer.toString(), voter ? 'voter' : 'learner',
     unreachable.includes(peer.toString()) ? 'unreachable' : leader?.equals(peer) === true ? 'leader' : '',

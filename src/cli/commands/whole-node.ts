@@ -10,7 +10,7 @@ import { stateProblems } from '../../node/service/node-readiness.js'
 import { isTransient } from '../../base/failures.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { keyChoice, withKeyRing } from '../key-file.js'
-import { nodeNames } from '../node-names.js'
+import { distinctNamer, nodeNames } from '../node-names.js'
 import { errorText, printLines, table, toJson } from '../output.js'
 import { reachNode, reachStartingNode, READY_MS, requestTimeout } from '../reach.js'
 import { UsageError } from '../usage-error.js'
@@ -68,12 +68,16 @@ function failedJoins ({ greeting }: ReachedNode): Health[] {
 export async function showNodeStatus (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const keyFor = await keyChoice(parsed)
   await using node = await reachNode(parsed, { signal })
+  /** The column LEADER by namespace. JSON has the plain name, beside the peer id. */
+  const leaders = new Map<string, string>()
   const check = async (namespace: string): Promise<Health> => {
     try {
       const encryptionKey = keyFor(node.greeting?.keyIds?.[namespace])
       await using client = await node.client(namespace, { encryptionKey, timeoutMs: requestTimeout(parsed), signal })
       const stats = await client.stats({ signal })
-      const leaderName = stats.leader === undefined ? undefined : (await nodeNames(client, signal)).get(stats.leader)
+      const names = stats.leader === undefined ? new Map<string, string>() : await nodeNames(client, signal)
+      const leaderName = names.get(stats.leader ?? '')
+      if (stats.leader !== undefined) leaders.set(namespace, distinctNamer(names)(stats.leader))
       return { namespace, problems: problemsOf(stats), leaderName, stats, ...await readBacklogs(client, stats, signal) }
     } catch (error) {
       signal.throwIfAborted()
@@ -85,8 +89,8 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
   if (node.greeting?.isMoved === true) for (const { problems } of joined) problems.push(MOVED)
   const namespaces = [...joined, ...failedJoins(node)]
   const ok = namespaces.length > 0 && namespaces.every(({ problems }) => problems.length === 0)
-  const rows = namespaces.map(({ namespace, problems, leaderName, stats }) =>
-    [namespace, stats?.state ?? '-', leaderName ?? stats?.leader ?? '-', String(stats?.faultTolerance ?? '-'), problems.join('; ') || 'ok'])
+  const rows = namespaces.map(({ namespace, problems, stats }) =>
+    [namespace, stats?.state ?? '-', leaders.get(namespace) ?? '-', String(stats?.faultTolerance ?? '-'), problems.join('; ') || 'ok'])
   if (parsed.flag('json')) output.out(toJson({ ok, node: node.peerId.toString(), namespaces }))
   else if (rows.length === 0) output.err('This node has joined no namespace yet')
   else printLines(output, table([['NAMESPACE', 'STATE', 'LEADER', 'MAY FAIL', 'HEALTH'], ...rows]))
