@@ -35,8 +35,8 @@ import { UsageError } from './usage-error.js'
 import type { Command, CommandSpec, OptionSpec, Parsed, RunContext } from './command.js'
 
 /**
- * All commands. Each also needs a heading in `command-groups.ts`. The help loads all their files, and libp2p takes half a second to load.
- * So a command imports everything that needs libp2p only when it runs.
+ * All commands. Each also needs a heading in `help.ts`. The help loads all their files, and libp2p takes half a second to load. So a
+ * command imports everything that needs libp2p only when it runs.
  */
 export const commands = {
   ...startCommands,

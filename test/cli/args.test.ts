@@ -102,7 +102,7 @@ describe('parseCommand', () => {
       expect(lines.length).toBeLessThanOrEqual(15)
     }
     const listed = sections.flatMap(([, ...lines]) => lines.map(line => /^ {2}raftmesh ([a-z-]+(?: [a-z][a-z-]*)?) /.exec(line)?.[1]))
-    expect(listed.toSorted(), 'Give each command one heading in src/cli/command-groups.ts').toEqual(Object.keys(commands).sort())
+    expect(listed.toSorted(), 'Give each command one heading in src/cli/help.ts').toEqual(Object.keys(commands).sort())
     expect(listed.slice(0, 5)).toContain('status')
   })
 })
