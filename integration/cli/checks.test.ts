@@ -38,6 +38,21 @@ it('status names the leader by its peer id if another member has its name, and k
   expect(JSON.parse(await printed(nodes, 'status', '--json'))).toMatchObject({ namespaces: [{ leaderName: 'host' }] })
 })
 
+it('the advice of leave keeps the other namespaces of the node, and its last copy', async () => {
+  await using nodes = await LocalNodes.start(['a', 'b'])
+  const [a, b] = nodes.all
+  const [kept, shared] = await Promise.all(['/raft/kept', '/raft/shared', NS].map(async name => await a.join(name, alone)))
+  await kept.set('key', 'value')
+  expect(await run(nodes, 'leave', NS)).toMatch(/only voter.*run "raftmesh destroy NS"$/)
+  expect(await run(nodes, 'destroy', NS, '--yes')).toBe(0)
+  expect(await kept.get('key')).toBeDefined()
+
+  await (await b.join('/raft/shared', { preset: 'local', bootstrap: { mode: 'join' } })).set('key', 'value')
+  await expect.poll(() => shared.members(), WAIT).toHaveLength(2)
+  expect(await printed(nodes, 'leave', '/raft/shared')).toContain('may be deleted, unless it has other namespaces')
+  expect(await printed(nodes, 'leave', '/raft/kept', '--force')).toMatch(/keep its data.*last copy/)
+})
+
 it('a split fails status and ready of the command line, but neither the probe nor ready()', async () => {
   await using nodes = await LocalNodes.start(['a', 'b'])
   const [cluster] = await Promise.all(nodes.all.map(async node => await node.join(NS, alone)))

@@ -59,8 +59,9 @@ async function readKeys (path: string): Promise<string[]> {
     throw new EncryptionKeyError(`The key file ${path} is not UTF-8 or UTF-16 text: write each key as one line of base64`)
   }
   const keys = text.split(/\r\n?|\n/).flatMap((line, i) => line.trim() === '' ? [] : [checkKey(line, i + 1, path)])
-  if (keys.length === 0) throw new EncryptionKeyError(`The key file ${path} is empty: make a key with raftmesh keygen --out FILE`)
-  return keys
+  if (keys.length > 0) return keys
+  throw new EncryptionKeyError(`The key file ${path} is empty: copy the key of the namespace into it. ` +
+    'Only for a new namespace, delete the file, and make a key with raftmesh keygen --out FILE')
 }
 
 function checkKey (key: string, line: number, path: string): string {

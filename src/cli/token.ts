@@ -24,7 +24,10 @@ export async function readToken (parsed: Parsed): Promise<string | undefined> {
 
 function tokenIn (bytes: Buffer, path: string): string {
   const text = tryDecodeText(bytes)
-  if (text?.trim() === '') throw new InvalidArgumentError(`The token file ${path} is empty: make a token with raftmesh keygen --out FILE`)
+  if (text?.trim() === '') {
+    throw new InvalidArgumentError(`The token file ${path} is empty: copy the operator token of the node into it. ` +
+      'To start a node with a new token, delete the file, and make one with raftmesh keygen --out FILE')
+  }
   if (text !== undefined) return text.trim()
   // Not refused, because a running node may have its token from the same bytes.
   warnOnce('RAFTMESH_TOKEN_BYTES', `The token file ${path} is not UTF-8 or UTF-16, so some of its bytes do not count: ` +

@@ -81,7 +81,7 @@ it.each([
 it('refuses keys, tokens and secrets that are missing or no text', async () => {
   await expect(ringOf(`${key}\n\n# old\n`)).rejects.toThrow('invalid key in line 3')
   await expect(ringOf(Buffer.alloc(32, 0x9c))).rejects.toThrow('is not UTF-8 or UTF-16 text')
-  await expect(tokenOf('\r\n')).rejects.toThrow('is empty')
+  await expect(tokenOf('\r\n')).rejects.toThrow(/is empty: copy the operator token.*delete the file/)
   await expect(httpOf('--secret-file', await file('\n'))).rejects.toThrow('is empty')
   await expect(httpOf('--secret-file', await file(Buffer.from(`${key}\xfc`, 'latin1')))).rejects.toThrow('Line 1 is not UTF-8')
   expect(() => new KeyRing(Buffer.from(`\ufeff${key}`, 'utf16le').toString())).toThrow('UTF-16')

@@ -57,8 +57,8 @@ describe('--key-file', () => {
   })
 
   it.each([
-    ['nowhere', undefined, /Cannot read/], ['empty', '\n\n', /is empty/], ['short', 'c2hvcnQ=', /contains an invalid key.*32 bytes/],
-    ['text', 'not, base64', /contains an invalid key/]
+    ['nowhere', undefined, /Cannot read/], ['empty', '\n\n', /is empty: copy the key.*Only for a new namespace, delete the file/],
+    ['short', 'c2hvcnQ=', /contains an invalid key.*32 bytes/], ['text', 'not, base64', /contains an invalid key/]
   ])('that is %s is refused, by name', async (name, content, why) => {
     if (content !== undefined) await writeFile(file(name), content, { mode: 0o600 })
     const error = await ringOf(name).then(() => undefined, (error: unknown) => error as Error)

@@ -1,5 +1,6 @@
 import { MAX_MEMBER_WAIT_MS, MAX_VERIFY_MS } from '../../api/presets.js'
 import { InvalidArgumentError, isError } from '../../errors.js'
+import { leftText } from '../left-text.js'
 import { printLines, table, toJson } from '../output.js'
 import { WITHOUT_SPLIT } from '../../api/ready-options.js'
 import { READY_MS, timeoutUpTo } from '../reach.js'
@@ -59,9 +60,7 @@ async function cancelMerge (
 /** Makes the node that gets the request leave the group. */
 async function leaveGroup (client: Client, parsed: Parsed, { signal, output, json, node }: Context): Promise<number> {
   await client.leave(node, { signal, force: parsed.flag('force'), timeout: timeoutUpTo(parsed, MAX_MEMBER_WAIT_MS) })
-  output.out(json
-    ? toJson({ left: client.namespace, node })
-    : `${node} has left ${client.namespace}: once that node is stopped, its data may be deleted`)
+  output.out(json ? toJson({ left: client.namespace, node }) : leftText(node, client.namespace, parsed.flag('force')))
   return 0
 }
 
@@ -135,7 +134,7 @@ export const membershipCommands = {
   },
   leave: {
     positionals: ['NS'],
-    summary: 'make the node of --data leave the group or pool for good; afterwards its data may be deleted',
+    summary: 'make the node of --data leave the group or pool for good; afterwards its copy may be deleted',
     options: {
       ...rights,
       ...reach,

@@ -5,6 +5,7 @@ import { NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../
 import { POOL_NOT_OPEN } from '../../node/service/node-readiness.js'
 import { isTransient } from '../../base/failures.js'
 import { keyRing } from '../key-file.js'
+import { leftText } from '../left-text.js'
 import { printLines, toJson } from '../output.js'
 import { ANSWER_MS, askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout, timeoutUpTo } from '../reach.js'
@@ -119,9 +120,7 @@ export const leavePool: ForPool = async (node, parsed, context) => {
     throw new NotAuthorizedError(`Only the operator of a node may make it leave ${pool}: run this on its machine with --data DIR, ` +
       `pass its operator token with --token-file, or run "raftmesh pool drain ${pool} ${peer}"`)
   }
-  context.output.out(parsed.flag('json')
-    ? toJson({ left: pool, node: peer })
-    : `${peer} has left ${pool}: once that node is stopped, its data may be deleted`)
+  context.output.out(parsed.flag('json') ? toJson({ left: pool, node: peer }) : leftText(peer, pool, false))
   return 0
 }
 

@@ -503,7 +503,7 @@ export class FormationCore {
     const attempt = Math.max(this.record.floor, ...floors) + 1
     if (attempt > MAX_ATTEMPT) {
       this.#wait(`${MAX_ATTEMPT} attempts to found a group have failed: ` +
-        'find out why the founders refuse each other, then restart with mode "join" or "force"')
+        'find out why the founders refuse each other, then restart one node with bootstrap.mode "force", and the others with "join"')
       return
     }
     // Back off after a refusal: the node that refused needs time to found or drop the set that it has promised.

@@ -166,7 +166,7 @@ function revoteByHand (
   }
   const after = chooseVoters(view, [...keep, ...promoted], ready)
   if (after.length === 0) {
-    return refused('it is the only voter, and no other member can take over; to delete the group, stop the node and delete its data')
+    return refused('it is the only voter, and no other member can take over; to delete the group with its data, call destroy()')
   }
   return { after }
 }

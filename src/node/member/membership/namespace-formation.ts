@@ -238,7 +238,8 @@ export class NamespaceFormation {
     if (signsOfGroups.length === 0) return
     const [[peer, refusal]] = signsOfGroups
     node.warn(`This node founds a group of ${namespace}, although ${peer} may have one and refuses it: ${refusal}. ` +
-      'If they belong together, stop the new nodes, delete their data, and start them with the right settings', 'split')
+      'If they belong together, erase only this namespace on the new nodes, with dropData() or "raftmesh drop-data", and start them ' +
+      'with the right settings. That loses what was written to the new group', 'split')
   }
 
   #makeFormation (): Formation {
