@@ -15,7 +15,7 @@ export function warnOfBypass (namespace: string, edit: PolicyEdit): void {
   if (!isLimited(edit) || isToken(edit.peer)) return
   warnOnce('RAFTMESH_ROLE_BYPASS', `Roles limit only clients, and ${namespace} has no allow-list. So a peer with a limited role can ` +
     'join it as a member, and then read and write everything. Start the members with admission or --admission "allow-list", ' +
-    'and do not authorize that peer')
+    'which needs a key or a list of founders, and do not authorize that peer')
 }
 
 /** Warns of a peer that has a limited role and is on the allow-list. */

@@ -128,7 +128,8 @@ async function checkLost (
   const clusterId = hex(clusterIdOf(group))
   if (await readRecoveryMark(group.storage) !== undefined) {
     throw new ConflictError(`${namespace} was recovered on this node already, and has not served since: start the node. If it refuses, ` +
-      `the old group has worked again and has newer data. Recover one of that group's nodes, or insist with --cluster ${clusterId}`)
+      "the old group has worked again and has newer data. Recover one of that group's nodes. To insist on the recovered group instead, " +
+      `start this node once with --cluster ${clusterId}, or with the option clusterId`)
   }
   const self = await identityOf(store)
   const { configuration = makeConfiguration([]) } = group.initial.configurations.at(-1) ?? {}

@@ -61,6 +61,42 @@ describe('advice', () => {
     expect(fitAdvice(error.message, 'http')).toBe('add it again with PUT /v1/members/{peer} on a member')
   })
 
+  /** Returns the one message of a source file that has this phrase. */
+  function messageIn (path: string, phrase: string): string {
+    const found = textsOf(`src/${path}`).filter(text => text.includes(phrase))
+    expect(found).toHaveLength(1)
+    return found[0]
+  }
+
+  it.each([
+    ['formation/pure/manual-plan.ts', 'is the only voter', 'call destroy()', '"raftmesh destroy NS"', 'DELETE /v1/namespace'],
+    ['formation/pure/voters.ts', 'no voter could fail', 'use force to', 'use --force to', 'for PUT, "force": true in the body'],
+    ['formation/pure/core.ts', 'attempts to found', 'one node with bootstrap.mode', 'one node with --bootstrap-mode', 'the others with "join"'],
+    ['node/member/requests/leaving.ts', 'has no leader', 'leave with force', '"raftmesh leave NS --force" while', 'raftmesh leave NS'],
+    ['handle/backlog.ts', 'is overloaded', 'raise timeouts.request', 'raise --timeout', 'at a time, or try again after a pause'],
+    ['node/member/machine-kind.ts', 'has a state machine of its program', 'option "machine"', 'in the program that has', 'in the program that has']
+  ])('of %s about "%s" names what a program, the command line and HTTP have', (path, phrase, program, cli, http) => {
+    const message = messageIn(path, phrase)
+    expect(message).toContain(program)
+    expect(fitAdvice(message, 'cli')).toContain(cli)
+    expect(fitAdvice(message, 'http')).toContain(http)
+  })
+
+  it('of an older node does not delete a data directory to delete one group', () => {
+    const message = 'no other member can take over; to delete the group, stop the node and delete its data'
+    expect(fitAdvice(message, 'cli')).toMatch(/run "raftmesh destroy NS"$/)
+  })
+
+  it.each([
+    ['node/member/membership/namespace-formation.ts', 'If they belong together', 'erase only this namespace'],
+    ['node/member/membership/split-warning.ts', 'groups are named', 'option clusterId'],
+    ['node/merge/merger.ts', 'was not cancelled', 'option clusterId'],
+    ['offline/recover.ts', 'has not served since', 'start this node once with --cluster'],
+    ['access/role-warning.ts', 'has no allow-list', 'needs a key or a list of founders'],
+    ['cli/commands/queue-results.ts', 'before the push', 'with --count or --age'],
+    ['wire/link/snapshot-sender.ts', 'over the frame limit', 'limits.frameBytes']
+  ])('of %s about "%s" says "%s"', (path, phrase, advice) => { expect(messageIn(path, phrase)).toContain(advice) })
+
   it('has no phrase that the sources lack', () => {
     // The scopes in a refusal are put together at run time.
     const scopes = scopeAdvice(['a', '\0cron/'].map(key => Buffer.from(key)))

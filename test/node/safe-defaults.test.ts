@@ -33,7 +33,7 @@ describe('the warning about open namespaces', () => {
     warning.check('/raft/here', open, everywhere.slice(0, 1))
     expect(warnings).toEqual([])
     for (const namespace of ['/raft/a', '/raft/b']) warning.check(namespace, open, everywhere)
-    expect(warnings).toEqual([expect.stringMatching(/\/ip4\/0\.0\.0\.0\/tcp\/4001.*\/raft\/a.*encryptionKey/)])
+    expect(warnings).toEqual([expect.stringMatching(/\/ip4\/0\.0\.0\.0\/tcp\/4001.*\/raft\/a.*encryptionKey.*"allow-list".*mode "founders"/)])
   })
 
   it('does not come with a key, an allow-list or a function that admits members', () => {

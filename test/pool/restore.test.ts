@@ -107,7 +107,7 @@ describe('the restore of a name with one backup', () => {
     await truncate(join(from, newer.path), 10)
     const [{ error }] = await restorerOf(directoryWith(undefined)).restoreAll({ from }) as Array<{ error: Error }>
     expect(error.message).toContain(newer.path)
-    expect(error.message).toContain(`--backup ${basename(path)}`)
+    expect(error.message).toContain(`--backup ${basename(path)} (option backup)`)
   })
 
   it.each(['damaged', 'one of two rivals'])('leaves markers if the name is only reserved and is deleted: the backup is %s', async how => {

@@ -81,6 +81,8 @@ export function withEarlierBackup (error: unknown, where: string, backup: Stored
   if (!(error instanceof BackupError)) return error
   const own = all.filter(({ clusterId }) => clusterId === backup.clusterId)
   const older = own.at(own.findIndex(({ path }) => path === backup.path) + 1)
-  const advice = older === undefined ? '' : `. To restore the backup before it, of ${older.createdAt}, pass --backup ${nameOf(older)}`
+  const advice = older === undefined
+    ? ''
+    : `. To restore the backup before it, of ${older.createdAt}, pass --backup ${nameOf(older)} (option backup)`
   return new BackupError(`Cannot restore ${where}. ${error.message}${advice}`, { cause: error })
 }

@@ -114,7 +114,9 @@ export const awaitResult: RecipeHandler = async (client, { positionals: [, name 
     return 0
   } catch (error) {
     if (error instanceof NoResultError && error.reason === 'not-kept') {
-      throw new NoResultError(`Queue ${name} keeps no results: run "raftmesh queue keep" before the push`, 'not-kept', { cause: error })
+      // Without the cause, whose advice is for programs and would be printed too.
+      throw new NoResultError(`Queue ${name} keeps no results: ` +
+        'run "raftmesh queue keep" with --count or --age before the push', 'not-kept')
     }
     if (signal.reason !== late) throw error
     return notDone('has no known result yet: the group did not respond in time')

@@ -231,7 +231,8 @@ export async function runWorker (
   if (laterCode === undefined && parsed.text('later') !== undefined) throw new UsageError('--later needs --later-code', parsed.command)
   const wantsResult = parsed.flag('result')
   if (wantsResult && (await client.queue(name).settings({ signal })).keep === undefined) {
-    throw new InvalidArgumentError(`Queue ${name} keeps no results, so --result would lose the output: run "raftmesh queue keep" first`)
+    throw new InvalidArgumentError(`Queue ${name} keeps no results, so --result would lose the output: ` +
+      'run "raftmesh queue keep" with --count or --age first')
   }
   addLeaseGrace(client, GRACE_MS)
   const missing = new AbortController()

@@ -106,7 +106,7 @@ export class Merger {
     if (found === undefined) return
     throw new MembershipError(`The merge of ${namespace} with cluster ${clusterId} was not cancelled: ` +
       `peer ${found.peer} is in that group, and answers. Let the groups merge, or start each node of that group again ` +
-      `with --cluster ${hex(groupId() ?? new Uint8Array(0))}: it sets its data aside and joins this group`)
+      `with --cluster ${hex(groupId() ?? new Uint8Array(0))}, or with the option clusterId: it sets its data aside and joins this group`)
   }
 
   /** Returns what this node's group has committed, for any peer that asks. */

@@ -16,7 +16,7 @@ export class OpenWarning {
     this.#warned = true
     this.warn(`Everybody who can connect to ${reachable.toString()} may join, read and write ${namespace}. Outside a closed network, ` +
       'give all of its members and clients an encryptionKey or a --key-file ("raftmesh keygen" makes one), ' +
-      'or set admission or --admission to "allow-list"')
+      'or set admission or --admission to "allow-list", together with bootstrap.mode "founders" or --founder')
   }
 }
 

@@ -139,7 +139,7 @@ class Sender {
       if (chunk.data.byteLength + CHUNK_OVERHEAD + BOX_OVERHEAD > this.#maxFrameBytes) {
         throw new TooLargeError(
           `chunk ${chunk.seq} of ${this.#description} has ${chunk.data.byteLength} bytes, ` +
-          `over the frame limit of ${this.#maxFrameBytes}: set a larger maxFrameBytes, the same on all nodes`)
+          `over the frame limit of ${this.#maxFrameBytes}: set a larger limits.frameBytes, the same on all nodes`)
       }
       next++
       yield chunk

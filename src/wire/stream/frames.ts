@@ -73,7 +73,7 @@ export class FrameDecoder {
       }
       if (length > this.maxFrameBytes) {
         throw new MalformedFrameError(
-          `a frame is longer than the limit of ${this.maxFrameBytes} bytes: use the same maxFrameBytes on all nodes`)
+          `a frame is longer than the limit of ${this.maxFrameBytes} bytes: use the same limits.frameBytes on all nodes`)
       }
       const start = at + varintSize(length)
       const end = start + length

@@ -50,7 +50,7 @@ it('stores the output of a command as its result, and removes that', async () =>
   const work = ['queue', 'work', '/raft/a', 'q', '--result', '--', process.execPath, '-e', 'console.log("fine")']
   const parsed = parseCommand(work) as Parsed
   const context = { signal: new AbortController().signal, output: { out: () => {}, err: () => {} }, json: false }
-  await expect(world.run(runWorker(client as unknown as Recipes, parsed, context))).rejects.toThrow(/keeps no results/)
+  await expect(world.run(runWorker(client as unknown as Recipes, parsed, context))).rejects.toThrow(/keeps no results.*--count or --age/)
   await world.run(q.configure({ keep: { count: 1 } }))
   await world.run(q.push('a'))
   const stop = new AbortController()

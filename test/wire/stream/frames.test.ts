@@ -63,7 +63,7 @@ describe('frames', () => {
 
   it('over the limit are refused before their data arrives', () => {
     const decoder = new FrameDecoder(1_000)
-    expect(() => [...decoder.decode(new Uint8Array([0xe9, 0x07]))]).toThrow(/longer than the limit of 1000 bytes/)
+    expect(() => [...decoder.decode(new Uint8Array([0xe9, 0x07]))]).toThrow(/longer than the limit of 1000 bytes.*limits\.frameBytes/)
     expect([...new FrameDecoder(1_000).decode(new Uint8Array([0xe8, 0x07]))]).toEqual([])
   })
 

@@ -7,8 +7,8 @@ export function splitWarning (namespace: string, clusterId: string, otherGroups:
   const others = otherGroups.map(group => `cluster ${group.clusterId} (${peersText(group.peers)})`).join(', ')
   return `${otherGroups.length + 1} groups are named ${namespace}, and they share no data: this node is in cluster ${clusterId}, ` +
     `others are in ${others}. Groups that were founded a short while ago become one by themselves. Otherwise decide which group stays, ` +
-    'and start each node of the other one again with --cluster and the id of that group: it sets its data aside and joins. ' +
-    'See docs/operating/two-groups.md'
+    'and start each node of the other one again with the id of that group in the option clusterId (--cluster): ' +
+    'it sets its data aside and joins. See docs/operating/two-groups.md'
 }
 
 function peersText (peers: readonly string[]): string {
