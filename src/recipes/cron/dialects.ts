@@ -1,3 +1,5 @@
+import { quote } from '../../base/arguments.js'
+
 /** AWS and Quartz number these from 1. Cron numbers them from 0. */
 const DAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
 
@@ -23,6 +25,18 @@ export function adviceForAws (expression: string): string | undefined {
   const five = [...ranges, withNames(fields[4])].join(' ').replaceAll('?', '*')
   const year = fields[5] === '*' ? '' : ', which runs in every year'
   return `If it is a schedule from AWS, whose last field is the year, write "${five}"${year}`
+}
+
+/** Returns what to write instead of an expression that contains its time zone, or undefined if it has none. */
+export function adviceForZone (expression: string, isTimeZone: (name: string) => boolean): string | undefined {
+  const fields = fieldsOf(expression)
+  const named = (field: string): string | undefined => /^(?:CRON_)?TZ=["']?([^"']*)/i.exec(field)?.[1]
+  // A misspelt zone still has the form Area/City. No month or day has four letters.
+  const isZone = (field: string): boolean => /^[a-z]{4,}\/[a-z]/i.test(field) || (/^[a-z]/i.test(field) && isTimeZone(field))
+  const at = [0, fields.length - 1].find(end => named(fields[end]) !== undefined || isZone(fields[end]))
+  if (at === undefined || fields.length === 1) return undefined
+  const rest = fields.toSpliced(at, 1).join(' ')
+  return `the time zone is no part of it. Write ${quote(rest)}, and set timeZone to ${quote(named(fields[at]) ?? fields[at])}`
 }
 
 function aboutFields (expression: string): string | undefined {

@@ -1,6 +1,6 @@
 import { overdueBy } from './overdue.js'
 import { isHeldBack, isOver, parseKey, seen } from './rows.js'
-import { ticksOutside } from './rewind.js'
+import { ticksOfJob } from './next-tick.js'
 import { ticksOf } from './schedule.js'
 import type { Definition, JobProgress } from './types.js'
 import type { JobView, SeenRun } from './plan.js'
@@ -53,9 +53,9 @@ export class JobState {
   get view (): JobView | undefined {
     const { job, progress, runs } = this
     if (job === undefined || progress === undefined) return undefined
-    const [{ revision, record: { schedule } }, { from, spent }] = [job, progress.record]
+    const [{ revision, record: { schedule } }, { from }] = [job, progress.record]
     if (this.#ticks?.revision !== revision || this.#ticks.from !== from) this.#ticks = { revision, from, ticks: ticksOf(schedule, from) }
-    const ticks = ticksOutside(this.#ticks.ticks, spent)
+    const ticks = ticksOfJob(schedule, progress.record, this.#ticks.ticks)
     return { job, progress, runs, workers: this.#absent.size === 0 ? this.workers : this.#present(), ticks, doubts: this.#doubts() }
   }
 

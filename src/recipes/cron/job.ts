@@ -5,7 +5,8 @@ import { warnIfUnixSeconds } from '../shared/unix-seconds.js'
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
 import { dialectWarning } from './dialects.js'
-import { advanced, aheadBy, rewound, ticksOutside } from './rewind.js'
+import { ticksOfJob } from './next-tick.js'
+import { advanced, aheadBy, rewound } from './rewind.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import { warnOnce } from '../../base/warn.js'
 import type { StoredSchedule } from './schedule.js'
@@ -82,8 +83,8 @@ export function withLimit (definition: Definition, { maxExpiries }: JobProgress)
 export function viewJob (name: string, definition: Definition, version: number, progress: JobProgress, now: number): Job {
   const { schedule, data, ...rest } = definition
   const present = settled(definition, progress, now)
-  const { cursor, skipped, skips = [], from, spent } = present
-  const ticks = ticksOutside(ticksOf(schedule, from), spent)
+  const { cursor, skipped, skips = [] } = present
+  const ticks = ticksOfJob(schedule, present)
   const ahead = aheadBy(present, now)
   const next = definition.paused ? undefined : ticks.next(cursor)
   return {
@@ -119,10 +120,16 @@ export function readDefinition (found: object): Definition | undefined {
 
 export function isProgress (found: object): found is JobProgress {
   const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [], unpaused = [] } = found as Partial<JobProgress>
-  const { maxExpiries = 1 } = found as Partial<JobProgress>
+  const { maxExpiries = 1, next } = found as Partial<JobProgress>
   return isTime(cursor) && Number.isFinite(skipped) && isTime(from) && [undefined, 'schedule', 'pause'].includes(restart) &&
     Array.isArray(skips) && skips.every(isSkip) && [gaps, spent].every(spans => Array.isArray(spans) && spans.every(isSpan)) &&
-    Array.isArray(unpaused) && Number.isInteger(maxExpiries) && maxExpiries > 0 && maxExpiries <= MAX_RETRIES
+    Array.isArray(unpaused) && Number.isInteger(maxExpiries) && maxExpiries > 0 && maxExpiries <= MAX_RETRIES &&
+    (next === undefined || isNextTick(next))
+}
+
+function isNextTick (found: unknown): boolean {
+  const { after, tick, offset } = Object(found) as Partial<NonNullable<JobProgress['next']>>
+  return [after, tick, offset].every(isTime) && (tick as number) > (after as number) && Math.abs(offset as number) <= 24 * 3_600_000
 }
 
 function isSpan (found: unknown): boolean { return Array.isArray(found) && found.length === 2 && found.every(isTime) }
@@ -149,7 +156,7 @@ function restarted ({ schedule }: Definition, progress: JobProgress, now: number
     return { cursor: Math.min(now, schedule.at - 1), skipped, ...kept }
   }
   const start = 'every' in schedule ? { from: restart === 'schedule' ? now : from } : {}
-  return { ...(now > cursor ? advanced(rest, now, now) : rest), ...start }
+  return { ...(now > cursor ? advanced(rest, now, now) : rest), ...start, next: restart === 'pause' ? rest.next : undefined }
 }
 
 function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule: StoredSchedule): Definition {

@@ -1,6 +1,5 @@
 import { settled } from './job.js'
-import { ticksOutside } from './rewind.js'
-import { ticksOf } from './schedule.js'
+import { ticksOfJob } from './next-tick.js'
 import type { Definition, JobProgress } from './types.js'
 import type { RunRecord } from './rows.js'
 
@@ -12,8 +11,8 @@ export function overdueBy (
   definition: Definition, progress: JobProgress, runs: Iterable<readonly [tick: number, run: RunRecord]>, now: number
 ): number | undefined {
   if (definition.paused) return undefined
-  const { cursor, from, spent } = settled(definition, progress, now)
-  let due = ticksOutside(ticksOf(definition.schedule, from), spent).next(cursor) ?? Infinity
+  const present = settled(definition, progress, now)
+  let due = ticksOfJob(definition.schedule, present).next(present.cursor) ?? Infinity
   for (const [tick, { state }] of runs) if (state === 'waiting') due = Math.min(due, tick)
   return now - due > OVERDUE_MS ? Math.round(now - due) : undefined
 }

@@ -1,5 +1,6 @@
 import { backoffMs } from '../../base/async/backoff.js'
 import { settled, withLimit } from './job.js'
+import { fixNextTick, ticksOfJob } from './next-tick.js'
 import { advanced } from './rewind.js'
 import { attemptsOf, isHeldBack, isOver, isRepeated } from './rows.js'
 import { lastTicks } from './schedule.js'
@@ -110,7 +111,13 @@ class Draft {
     return { ...rest, worker, startedAt, claimedAt, state: 'lost', losses, error, endedAt: this.moment.wall }
   }
 
-  settle (): void { this.#progress = settled(this.#definition, this.#progress, this.moment.wall) }
+  settle (): void {
+    const { schedule } = this.#definition
+    const present = settled(this.#definition, this.#progress, this.moment.wall)
+    // A rewind changes which ticks are spent.
+    const ticks = this.#progress.rewind === undefined ? this.view.ticks : ticksOfJob(schedule, { ...present, next: undefined })
+    this.#progress = fixNextTick(schedule, present, ticks)
+  }
 
   /**
    * Skips ticks that no worker has started within `grace`, for example because their worker has left. With other options, such ticks are
@@ -155,7 +162,8 @@ class Draft {
   /** Moves the cursor. `firstRun`: the first tick on its way that has a run, or Infinity. */
   #advance (cursor: number, firstRun: number): void {
     const hasGap = this.view.ticks.next(this.#progress.cursor) !== firstRun
-    this.#progress = advanced(this.#progress, cursor, hasGap ? Math.min(cursor, firstRun - 1) : undefined)
+    const moved = advanced(this.#progress, cursor, hasGap ? Math.min(cursor, firstRun - 1) : undefined)
+    this.#progress = fixNextTick(this.#definition.schedule, moved, this.view.ticks)
   }
 
   /** Records the missed ticks: those before the ones in `due`, and those in `due` that are too old. */

@@ -1,7 +1,7 @@
 import { Cron } from 'croner'
 import { quote } from '../../base/arguments.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
-import { adviceForAws } from './dialects.js'
+import { adviceForAws, adviceForZone } from './dialects.js'
 
 /** A schedule as it is stored. Times are in ms since 1970. */
 export type StoredSchedule =
@@ -91,12 +91,11 @@ export function checkCron (expression: string, timeZone: string): void {
   if (length > MAX_SCHEDULE_LENGTH) {
     throw new TooLargeError(`The schedule has ${length} characters, at most ${MAX_SCHEDULE_LENGTH} are allowed: shorten it`)
   }
+  const notCron = (advice: string, options?: ErrorOptions): InvalidArgumentError =>
+    new InvalidArgumentError(`${quote(expression)} is not a cron expression: ${adviceForZone(expression, isTimeZone) ?? advice}`, options)
   // The parser also accepts a date for a single run. raftmesh has `at` for that.
   if (!/^@\w+$/.test(expression.trim()) && ![5, 6].includes(expression.trim().split(/\s+/, 7).length)) {
-    throw new InvalidArgumentError(
-      `${quote(expression)} is not a cron expression: use five fields (minute, hour, day of month, month, day of week), ` +
-      'six with seconds in front, or a name such as @daily'
-    )
+    throw notCron('use five fields (minute, hour, day of month, month, day of week), six with seconds in front, or a name such as @daily')
   }
   if (!isTimeZone(timeZone)) {
     throw new InvalidArgumentError(`There is no time zone ${quote(timeZone)}: use an IANA name such as Europe/Berlin`)
@@ -106,8 +105,7 @@ export function checkCron (expression: string, timeZone: string): void {
   } catch (cause) {
     const isName = expression.trim().startsWith('@')
     const reason = isName ? 'the names are @yearly, @monthly, @weekly, @daily and @hourly' : (cause as Error).message
-    const advice = [reason.replace(/\.$/, ''), adviceForAws(expression) ?? []].flat().join('. ')
-    throw new InvalidArgumentError(`${quote(expression)} is not a cron expression: ${advice}`, { cause })
+    throw notCron([reason.replace(/\.$/, ''), adviceForAws(expression) ?? []].flat().join('. '), { cause })
   }
 }
 

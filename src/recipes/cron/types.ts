@@ -302,6 +302,8 @@ export interface JobProgress {
   readonly gaps?: readonly Span[]
   /** Spans after the cursor whose ticks may have had a run before a rewind. Undefined if there was no rewind. */
   readonly spent?: readonly Span[]
+  /** The first tick after the cursor `after`, and the offset of the time zone there in ms, by the rules of the scheduler that wrote it. */
+  readonly next?: { readonly after: number, readonly tick: number, readonly offset: number } | undefined
 }
 
 /** The time after `start`, up to and including `end`, in ms since 1970. */

@@ -35,6 +35,22 @@ describe('cron expressions', () => {
     expect(take(cron(expression), '2026-01-01T00:00:00Z', days.length)).toEqual(days.map(day => `2026-${day}T00:00:00Z`))
   })
 
+  it.each([
+    ['CRON_TZ=Europe/Paris 0 9 * * *', '0 9 * * *', 'Europe/Paris'],
+    ['TZ="Asia/Tokyo" 0 0 9 * * *', '0 0 9 * * *', 'Asia/Tokyo'],
+    ['CRON_TZ=UTC @daily', '@daily', 'UTC'],
+    ['0 9 * * * Europe/Paris', '0 9 * * *', 'Europe/Paris'],
+    ['0 0 9 * * MON UTC', '0 0 9 * * MON', 'UTC'],
+    ['0 9 * * * Europe/Pariss', '0 9 * * *', 'Europe/Pariss']
+  ])('refuse %s, and say how to give its time zone', (expression, rest, zone) => {
+    expect(() => { checkCron(expression, 'UTC') }).toThrow(`Write "${rest}", and set timeZone to "${zone}"`)
+    expect(() => { checkCron(rest, 'UTC') }).not.toThrow()
+  })
+
+  it.each(['0 9 * * MONDAYS', '0 99 * * MON/2', '0 9 * *', 'UTC'])('refuse %s without a word about time zones', expression => {
+    expect(() => { checkCron(expression, 'UTC') }).toThrow(/^(?!.*timeZone).*is not a cron expression/)
+  })
+
   it('support seconds, names and time zones', () => {
     expect(take(cron('*/20 * * * * *'), '2025-09-06T05:00:00.5Z', 3)).toEqual(['2025-09-06T05:00:20Z', '2025-09-06T05:00:40Z', '2025-09-06T05:01:00Z'])
     expect(take(cron('*/5 * * * *'), '2025-09-06T05:00:00Z', 2)).toEqual(['2025-09-06T05:05:00Z', '2025-09-06T05:10:00Z'])
