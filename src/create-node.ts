@@ -27,6 +27,8 @@ import { reportingMdns } from './net/reporting-mdns.js'
 import { resolveNodeLimits } from './api/node-limits.js'
 import { NodeLogger, withLogger } from './node/service/node-logger.js'
 import { isUnlisted } from './net/peers/unknown-node.js'
+import { checkGrace } from './node/service/end-work.js'
+import { describeSlowClose, slowStopMs } from './node/service/slow-stop.js'
 import { NodeBase } from './node/service/node-base.js'
 import { createPool } from './pool/pool.js'
 import { poolPorts } from './node/service/pool-ports.js'
@@ -113,7 +115,8 @@ export async function startNode (options: CreateNodeOptions): Promise<InProcessN
   try {
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
-    const parts = { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, loggerOf }
+    const dialer = (): BootstrapDialer | undefined => node === undefined ? undefined : InProcessNode.dialerOf(node)
+    const parts = { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, dialer, loggerOf }
     libp2p = await createLibp2p<Services>(libp2pOptions(parts))
     node = new InProcessNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
     return node
@@ -134,11 +137,12 @@ interface Parts {
   patchLibp2p: boolean
   relay: ResolvedRelayOptions | undefined
   entryPoints: () => EntryPoint[]
+  dialer: () => BootstrapDialer | undefined
   loggerOf: (base: ComponentLogger) => NodeLogger
 }
 
 function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
-  const { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, loggerOf } = parts
+  const { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, dialer, loggerOf } = parts
   const patches = libp2pPatches(patchLibp2p)
   const own: Libp2pOptions = withModuleChecks(options.libp2p ?? {})
   const dht = new OwnDht((own.addresses?.listen ?? listen).length > 0, patches)
@@ -175,7 +179,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
       // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
       limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
-    }, isUnlisted(options), relays, dht)
+    }, isUnlisted(options), relays, dht, dialer)
   }
   return {
     nodeInfo: { name: 'raftmesh' },
@@ -263,6 +267,8 @@ export class InProcessNode extends NodeBase implements RaftNode {
     this.#dialer.start()
   }
 
+  static dialerOf (node: InProcessNode): BootstrapDialer { return node.#dialer }
+
   get raft (): RaftService { return this.libp2p.services.raft }
   get relays (): RelayService { return this.libp2p.services.raftRelays }
   get peerId (): PeerId { return this.libp2p.peerId }
@@ -270,9 +276,9 @@ export class InProcessNode extends NodeBase implements RaftNode {
   bootstrap (): BootstrapStatus[] { return this.#dialer.status() }
   entryPoints (): EntryPoint[] { return this.#dialer.entryPoints() }
 
-  async join (namespace: string, options?: JoinOptions): Promise<Cluster> { return await this.raft.join(namespace, options) }
-  client (namespace: string, options?: ClientOptions): Client { return this.raft.client(namespace, options) }
-  async compact (options?: CompactOptions): Promise<Compacted> { return await this.raft.compact(options) }
+  async join (namespace: string, options?: JoinOptions): Promise<Cluster> { return await this.#running.join(namespace, options) }
+  client (namespace: string, options?: ClientOptions): Client { return this.#running.client(namespace, options) }
+  async compact (options?: CompactOptions): Promise<Compacted> { return await this.#running.compact(options) }
 
   async pool (name: string, options?: PoolOptions): Promise<PoolApi> { return await this.openPool(name, options, ports => ports) }
 
@@ -297,7 +303,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
     const server = await (await import('./gateway/index.js')).serveHttp(this, options)
     if (this.isStopping) {
       await server.close()
-      throw new UnavailableError('This node has stopped: start another one')
+      throw stopped()
     }
     this.#servers.add(server)
     const close = async (): Promise<void> => {
@@ -305,6 +311,12 @@ export class InProcessNode extends NodeBase implements RaftNode {
       await server.close()
     }
     return withSummary('HttpServer', ['url'], { url: server.url, close, [Symbol.asyncDispose]: close })
+  }
+
+  /** The service cannot tell whether its libp2p node will start again. */
+  get #running (): RaftService {
+    if (this.isStopping && this.libp2p.status === 'stopped') throw stopped()
+    return this.raft
   }
 
   protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
@@ -323,9 +335,9 @@ export class InProcessNode extends NodeBase implements RaftNode {
   }
 
   async #stopAndWarn (leave: boolean): Promise<void> {
-    const warn = (): void => { this.#logger.warn(describeSlowStop(this.raft.isDiskStalled), 'stop') }
+    const warn = (): void => { this.#logger.warn(describeSlowClose(this.raft.isDiskStalled), 'stop') }
     // Closing the control socket deletes a file on the main thread. A stalled disk may block that, and then no timer fires.
-    const notice = this.raft.isDiskStalled ? undefined : systemClock.setTimer(SLOW_STOP_MS, warn)
+    const notice = this.raft.isDiskStalled ? undefined : systemClock.setTimer(slowStopMs(checkGrace({})), warn)
     if (notice === undefined) warn()
     try {
       await this.#stopParts(leave)
@@ -353,13 +365,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
   }
 }
 
-/** Time after which a node says what its stop waits for. */
-const SLOW_STOP_MS = 25_000
-
-function describeSlowStop (isStalled: boolean): string {
-  const cause = isStalled ? 'its disk, which does not finish a write' : 'its groups to close, and for its disk to finish the last writes'
-  return `The stop of this node waits for ${cause}. Killing the process loses no acknowledged write`
-}
+const stopped = (): UnavailableError => new UnavailableError('This node has stopped: start another one')
 
 function checkPrivateKey (key: unknown): void {
   if (key === undefined || key === null || isPrivateKey(key)) return

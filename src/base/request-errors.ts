@@ -32,3 +32,6 @@ export class NotMemberError extends NoLeaderError { static override readonly nam
  * The caller's own handle is closed. A plain ClosedError comes from a peer that is closing, and another peer can then serve the request.
  */
 export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
+
+/** Ends the message of a client or pool that its node has closed. A call that comes this late has mostly lacked an `await`. */
+export const NODE_HAS_STOPPED = 'its node has stopped: await all calls before stop() or shutdown()'

@@ -15,7 +15,9 @@ import { pause, timeLimit } from '../base/async/signals.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { PeerFinder } from './client-init.js'
-import type { Clock } from '../base/async/clock.js'
+import type { BootstrapStatus } from '../api/api.js'
+import type { FormingNotice } from '../net/peers/forming-notice.js'
+import type { Clock, Timer } from '../base/async/clock.js'
 import type { AddressKeeper } from '../net/peers/address-keeper.js'
 import type { Introductions } from '../net/peers/introductions.js'
 import type { PeerDialer } from '../net/peers/peer-dialer.js'
@@ -53,6 +55,7 @@ interface FinderNode {
   readonly routing: Pick<Routing, 'search'>
   readonly dialer: PeerDialer | undefined
   readonly introductions: Introductions | undefined
+  readonly bootstrap?: (() => { status: () => readonly BootstrapStatus[] } | undefined) | undefined
   readonly warn: (message: string, kind: 'split') => void
 }
 
@@ -68,6 +71,10 @@ export class ClientFinder implements PeerFinder {
   readonly #endBelief: (() => void) | undefined
   #refreshedAt = -Infinity
   #tracker: MemberTracker | undefined
+  #notice: FormingNotice | undefined
+  #noticeTimer: Timer | undefined
+  /** Whether the dial of an address in the client's options has failed. */
+  #hasFailedDial = false
   /** The members, as the last peer that follows a leader has named them. */
   #members: PeerId[] = []
   /** Peer id of the leader, as the last regular exchange has named it. */
@@ -119,7 +126,11 @@ export class ClientFinder implements PeerFinder {
     })
   }
 
+  /** From now on, warns if a search takes long because the node cannot connect to any of its addresses. */
+  warnOfRefusals (notice: FormingNotice): void { this.#notice = notice }
+
   search (wanted?: PeerId | Multiaddr): void {
+    this.#noticeTimer ??= this.#notice?.begin(() => this.#describeRefusals())
     this.#addSelf()
     this.group.doubt()
     // A busy member may take long to respond to an exchange. The request itself need not wait for that.
@@ -135,7 +146,21 @@ export class ClientFinder implements PeerFinder {
     this.#steps.start('the DHT', async () => { await this.#lookUp() })
   }
 
-  report (): string { return this.#steps.report() }
+  report (): string { return this.#steps.report(this.#failedEntries()) }
+
+  #failedEntries (): string[] {
+    return (this.node.bootstrap?.()?.status() ?? []).flatMap(({ address, error }) => {
+      return error === undefined ? [] : [`the bootstrap address ${address} could not be dialled: ${reason(error)}`]
+    })
+  }
+
+  /** A client that has known a peer has the right addresses. Its warning of an outage comes later. */
+  #describeRefusals (): string | undefined {
+    this.#noticeTimer = undefined
+    const isAlone = this.routing.peers().length === 0 && this.node.components.connectionManager.getConnections().length === 0
+    if (!isAlone || (!this.#hasFailedDial && this.#failedEntries().length === 0)) return undefined
+    return `A client of ${this.namespace} reaches no node (${this.report()}): check the address and its port, and that a node runs there`
+  }
 
   warnOfSplit (message: string): void { this.node.warn(message, 'split') }
 
@@ -163,6 +188,7 @@ export class ClientFinder implements PeerFinder {
   close (): void {
     this.#closing.abort()
     this.#tracker?.close()
+    this.#noticeTimer?.cancel()
     this.#endBelief?.()
     this.node.components.events.removeEventListener('peer:connect', this.#onConnect)
     this.#topologies.then(ids => { for (const id of ids) this.node.components.registrar.unregister(id) }, () => { /* logged above */ })
@@ -246,6 +272,7 @@ export class ClientFinder implements PeerFinder {
           : await dialer.openConnection(peer, { signal, addresses: [address] })
         this.#tryPeer(remotePeer)
       } catch (error) {
+        this.#hasFailedDial = true
         throw new Error(`could not be dialled: ${reason(error)}`)
       }
     })

@@ -49,6 +49,7 @@ export interface ClientInit {
   readonly newId: () => string
   /** The work that a shutdown of the node ends. */
   readonly work?: RunningWork | undefined
+  readonly isNodeStopping?: () => boolean
   readonly finder: (routing: ClientRouting, group: ClientGroup) => PeerFinder
   /** Cluster id of the group that this client belongs to. Default: that of the first group that it meets. */
   readonly clusterId?: Uint8Array

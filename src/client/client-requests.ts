@@ -3,7 +3,7 @@ import { fromString } from 'uint8arrays/from-string'
 import { ForeignClusterError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../base/command-set.js'
 import { blamesPeer, meaningOf, reasonOf } from '../base/failures.js'
-import { HandleClosedError, NoPeerError } from '../base/request-errors.js'
+import { HandleClosedError, NODE_HAS_STOPPED, NoPeerError } from '../base/request-errors.js'
 import { peerOfAddress } from '../net/peers/addresses.js'
 import { deletedError } from '../protocol/deletion.js'
 import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
@@ -148,6 +148,8 @@ export class ClientRequests {
   }
 
   #closed (): HandleClosedError {
-    return new HandleClosedError(`The client of ${this.init.namespace} is closed: create another one with node.services.raft.client()`)
+    const closed = `The client of ${this.init.namespace} is closed`
+    if (this.init.isNodeStopping?.() === true) return new HandleClosedError(`${closed}, because ${NODE_HAS_STOPPED}`)
+    return new HandleClosedError(`${closed}: create another one with the node's client()`)
   }
 }

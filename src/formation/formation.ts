@@ -113,8 +113,8 @@ export class Formation implements AsyncDisposable {
   /** See {@link FormationCore.givenUp}. Read it before `setFormed`. */
   get givenUp (): string[] { return this.#core?.givenUp ?? [] }
 
-  /** See {@link FormationCore.missedEntries}. */
-  get missedEntries (): readonly string[] { return this.#core?.missedEntries ?? [] }
+  /** See {@link FormationCore.answerers}. Read it before `setFormed`. */
+  get answerers (): readonly string[] | undefined { return this.#core?.answerers }
 
   /** See {@link FormationCore.signsOfGroups}. Read it before `setFormed`. */
   get signsOfGroups (): FormationCore['signsOfGroups'] { return this.#core?.signsOfGroups ?? [] }

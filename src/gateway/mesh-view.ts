@@ -1,6 +1,7 @@
 import { fitAdvice } from '../api/advice.js'
 import { mainAddress } from '../net/peers/describe-node.js'
 import { timeLimit } from '../base/async/signals.js'
+import { whyUnready } from '../node/service/node-readiness.js'
 import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
 import type { Client, Cluster, ClusterStats, DiskStats, QuotaStatus } from '../api/api.js'
@@ -34,6 +35,8 @@ export interface NamespaceView {
   readonly state: string
   readonly term: number
   readonly leader?: string | undefined
+  /** Why the namespace keeps this node from being ready. Absent during a change of the leader that takes no longer than usual. */
+  readonly unready?: string | undefined
   readonly commitIndex: number
   readonly faultTolerance?: number | undefined
   readonly faults?: readonly string[] | undefined
@@ -94,6 +97,7 @@ export class MeshView {
 
   /** Returns the present view of the namespaces for which `isOpen` returns true. */
   snapshot (isOpen: (namespace: string) => boolean): MeshSnapshot {
+    this.served.warnOfUnserved()
     const open = this.served.all().filter(({ namespace }) => isOpen(namespace))
     const namespaces = open.slice(0, MOST).map(cluster => this.#view(cluster))
     this.#closeUnused()
@@ -117,6 +121,7 @@ export class MeshView {
     const leading = leader === this.node.peerId.toString() ? own : this.#freshStats(`${namespace} ${leader}`)
     return {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
+      unready: whyUnready(cluster),
       relayed: own.relayed,
       missingPath: own.missingPath === undefined ? undefined : fitAdvice(own.missingPath, 'cli'),
       joinRefusal: own.joinRefusal === undefined ? undefined : fitAdvice(own.joinRefusal, 'cli'),

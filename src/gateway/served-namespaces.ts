@@ -29,6 +29,8 @@ interface Served {
 
 /** Number of events to keep. */
 const HISTORY = 500
+/** Maximum number of namespaces that a warning names. */
+const MAX_NAMED = 10
 
 /** The namespaces of a node that a gateway serves, with the tokens that are valid in them and their recent events. */
 export class ServedNamespaces {
@@ -36,6 +38,7 @@ export class ServedNamespaces {
   readonly #events: GroupEvent[] = []
   #sequence = 0
   #isStopping = false
+  #hasWarned = false
   /** The version of the node's namespaces, and its served pools, at the last look. */
   #seen: readonly unknown[] = []
 
@@ -76,6 +79,20 @@ export class ServedNamespaces {
     if (namespace !== undefined && raft.isDeleted(namespace)) return false
     if (wanted === undefined) return this.#served.size === 0 && raft.namespaces().length === 0 && pools.all().length === 0
     return this.missing().some(name => namespace === undefined || name === namespace)
+  }
+
+  /** Warns once of the namespaces that are left out for their key. Call it when a person looks, because a gateway for probes needs none. */
+  warnOfUnserved (): void {
+    const { raft } = this
+    if (this.wanted !== undefined || this.#hasWarned) return
+    this.refresh()
+    const left = raft.namespaces().filter(namespace => !this.#served.has(namespace) && raft.joined(namespace)?.isEncrypted === true)
+    if (left.length === 0) return
+    this.#hasWarned = true
+    const more = left.length > MAX_NAMED ? ` and ${left.length - MAX_NAMED} more` : ''
+    internalsOf(raft).warn(`The dashboard and the HTTP API leave out ${left.slice(0, MAX_NAMED).join(', ')}${more}, because callers over ` +
+      'HTTP would not need the encryptionKey. To serve such a namespace, name it in the option namespaces of serveHttp() or gateway(), ' +
+      'or its pool in the option pools', 'dashboard')
   }
 
   noteStop (): void { this.#isStopping = true }

@@ -373,6 +373,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     if (this.#recipes !== undefined) return this.#recipes
     return this.#recipes = {
       ...this.context,
+      namespace: this.namespace,
       kv: this,
       live: this.#live,
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),

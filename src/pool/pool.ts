@@ -17,7 +17,7 @@ import { checkSettings, refuseMachine, resolvePoolOptions } from './options.js'
 import { describeShortfalls, PoolReadiness } from './readiness.js'
 import { DirectoryMember } from './directory-member.js'
 import { waitUntil } from './wait.js'
-import { poolClosedError, Workers } from './workers/workers.js'
+import { poolClosedError, poolStoppedError, Workers } from './workers/workers.js'
 import { printAs } from '../base/print-as.js'
 import type { Location } from './handles.js'
 import type { ResolvedPoolOptions } from './options.js'
@@ -274,6 +274,7 @@ export class Pool implements PoolApi {
 
   #checkOpen (): void {
     if (this.identity.failure !== undefined) throw this.identity.failure
-    if (this.isClosed) throw poolClosedError(this.name)
+    // A node stops its pools without closing them.
+    if (this.isClosed) throw this.#closing === undefined ? poolStoppedError(this.name) : poolClosedError(this.name)
   }
 }

@@ -16,6 +16,7 @@ import type { Socket } from 'node:net'
 const MISSED = { silent: 3, dead: 120 }
 /** Limits of the second start of a child that has failed: its time, and the length of its error output. */
 const RERUN = { limitMs: 10_000, characters: 2_000 }
+const OUT_OF_MEMORY = ", most likely from the OOM killer: look for it in the kernel's log, and give the machine or container more memory"
 
 /** The process of a node, as the application sees it. */
 export class Child {
@@ -43,7 +44,9 @@ export class Child {
       child.on('error', error => { this.#cause ??= messageOf(error) }).on('close', (code, signal) => {
         this.#timer?.cancel()
         this.#finishReading()
-        resolve(this.#cause ?? (signal === null ? `it has ended with code ${String(code)}` : `it was ended by ${signal}`))
+        // Only this process and the kernel know the pid of the child, unless a person has looked it up.
+        const cause = signal === 'SIGKILL' && !child.killed ? OUT_OF_MEMORY : ''
+        resolve(this.#cause ?? (signal === null ? `it has ended with code ${String(code)}` : `it was ended by ${signal}${cause}`))
       })
     })
     // Node makes no streams if the process has run out of file descriptors.

@@ -117,6 +117,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     namespacesVersion: () => this.#namespacesVersion,
     whyNotReady: expected => this.#whyNotReady(expected),
     objectionsToStop: async expected => await this.#objectionsToStop(expected),
+    warn: (message, kind) => { this.logger.warn(message, kind) },
+    work: () => this.#work,
     beginDrain: ms => {
       if (!this.#hasEnded) this.#calls.tell(WHOLE_NODE, 'beginDrain', ms)
       this.#work.stopTaking()

@@ -2,13 +2,18 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Mesh } from '../../../test/support/mesh.js'
 import { createNode } from '../../../src/index.js'
 import { serveHttp } from '../../../src/gateway/index.js'
+import { systemClock } from '../../../src/base/async/clock.js'
+import { MeshView } from '../../../src/gateway/mesh-view.js'
+import { ServedNamespaces } from '../../../src/gateway/served-namespaces.js'
 import { hasBrowser, launchBrowser } from '../../support/browser.js'
 import type { Browser, Page } from 'playwright-core'
 import type { NodeProcess } from '../../../test/support/node.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
+import type { NamespaceView } from '../../../src/gateway/mesh-view.js'
 import type { HttpServer } from '../../../src/gateway/index.js'
 
 const NS = '/raft/shown'
+const NO_POOLS = { all: () => [], contains: () => false, missing: () => [], locate: () => undefined }
 const wait = { timeout: 30_000 }
 const SECRET = 'the secret that the browser types in'
 
@@ -58,6 +63,24 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByRole('img', { name: `${NS}: 3 members` }).waitFor()
     await page.getByText('All groups healthy').waitFor()
     await page.getByRole('cell', { name: 'up to date' }).first().waitFor()
+  })
+
+  it('agrees with isReady() about a group without a leader', async () => {
+    const problemOf = async (group: object): Promise<unknown> =>
+      await page.evaluate(`import(document.querySelector('script[type=module]').src.replace('app.js', 'overview.js'))
+        .then(({ problemOf }) => problemOf(${JSON.stringify({ members: [], faultTolerance: 1, ...group })})?.level)`)
+    const view = new MeshView(node, new ServedNamespaces(node.raft, undefined, systemClock, NO_POOLS), systemClock)
+    const seen: Array<{ group: NamespaceView, isReady: boolean }> = []
+    const look = (): void => { seen.push({ group: view.snapshot(() => true).namespaces[0], isReady: node.isReady() }) }
+    cluster.addEventListener('leader', look)
+    for (let i = 0; i < 2; i++) await cluster.transferLeadership()
+    cluster.removeEventListener('leader', look)
+    view.close()
+    const between = seen.filter(({ group }) => group.leader === undefined)
+    expect(between.length).toBeGreaterThan(0)
+    for (const { group, isReady } of between) expect([isReady, await problemOf(group)]).toEqual([true, undefined])
+    expect(await problemOf({ unready: 'there is no leader' })).toBe('bad')
+    expect(await problemOf({ leader: 'a', unready: 'this node is joining' })).toBe('warn')
   })
 
   it('shows the usage of a quota', async () => {

@@ -42,7 +42,7 @@ describe('calls during a deploy', { timeout: 600_000 }, () => {
     await sleep(15_000)
     await Promise.all(['web-2', 'web-3'].map(async name => await start(name, FOUNDING)))
     expect(await calls).toEqual(['no error', 'v'])
-    expect(first.output.match(/Calls wait for .*/g)).toEqual([expect.stringMatching(/Missing are 2 of 3: web-[23] .*, web-[23] .*knew when it stopped/)])
+    expect(first.output.match(/Calls wait for .*/g)).toEqual([expect.stringMatching(/2 of 3: web-[23] .*, web-[23] .*lost-majority/)])
   })
 
   it.each(['leader', 'follower'])('name the missing voters and the remedies when only the %s is left', async role => {
@@ -70,7 +70,7 @@ describe('calls during a deploy', { timeout: 600_000 }, () => {
     const responses = await Promise.all([{ method: 'PUT', body: 'w' }, {}].map(async init => await fetch(new URL('/v1/kv/k', server.url), init)))
     for (const response of responses) {
       expect(response.status).toBe(503)
-      expect(await response.text()).toMatch(/gave up after 10000 ms.*Missing are 2 of 3: web-[23] .*--min-voters 1/)
+      expect(await response.text()).toMatch(/gave up after 10000 ms.*2 of 3: web-[23] .*lost-majority/)
     }
   })
 

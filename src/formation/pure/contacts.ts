@@ -239,6 +239,9 @@ export class Contacts {
 
   allAnswered (question: number): boolean { return [...this.#known.values()].every(known => known.answered >= question) }
 
+  /** Returns the peers that have answered the question. */
+  answerers (question: number): string[] { return [...this.#known.keys()].filter(peer => this.hasAnswered(peer, question)) }
+
   hasAnswered (peer: string, question: number): boolean { return (this.#known.get(peer)?.answered ?? 0) >= question }
 
   /**

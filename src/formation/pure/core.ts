@@ -63,7 +63,7 @@ export class FormationCore {
   #failedProposals = 0
   #proposeAfter = -Infinity
   #givenUp: readonly string[] = []
-  #missedEntries: readonly string[] = []
+  #answerers: readonly string[] | undefined
   #reportedContacts = ''
   #waitingFor = ''
   // Collected during the current step.
@@ -99,8 +99,8 @@ export class FormationCore {
   /** The peers without which this node has proposed a set, from which it has never heard, and which may still run. */
   get givenUp (): string[] { return this.#contacts.unheard().filter(peer => this.#givenUp.includes(peer)) }
 
-  /** The entry addresses that had not answered when this node proposed a set. */
-  get missedEntries (): readonly string[] { return this.#missedEntries }
+  /** The peers that had answered the roll call when this node proposed a set. Undefined if it has proposed none after a roll call. */
+  get answerers (): readonly string[] | undefined { return this.#answerers }
 
   /** See {@link Contacts.signsOfGroups}. Only those of entry peers prevent a founding. */
   get signsOfGroups (): ReadonlyArray<readonly [string, string]> { return this.#contacts.signsOfGroups() }
@@ -181,6 +181,7 @@ export class FormationCore {
     for (const contact of this.#contacts.alive(this.#clock.advance(now))) if (!isInformed(contact)) this.#send.add(contact.peer)
     // A member needs no contacts, and a node may have thousands of groups.
     this.#contacts.clear()
+    this.#answerers = undefined
     return this.#step(now)
   }
 
@@ -473,7 +474,7 @@ export class FormationCore {
     this.#needsWitnesses = policy === AUTO && !this.#contacts.allAnswered(this.question)
     if (this.#needsWitnesses && !this.#witnesses.confirmAbsence(this.question)) return
     this.#givenUp = this.#contacts.unheard().filter(peer => !this.#rollCall.replaced.includes(peer))
-    this.#missedEntries = this.#entryQuorum(hasAnswered).missing
+    this.#answerers = this.#contacts.answerers(this.question)
     this.#offer(at, answered.founders)
   }
 

@@ -55,7 +55,8 @@ const app = {
 function draw () {
   if (app.mesh === undefined || app.page === undefined) return
   if (app.group === undefined && !app.page.isForNode) {
-    render(byId('main'), el('section', { class: 'card empty' }, el('p', null, 'This node serves no namespace yet')))
+    render(byId('main'), el('section', { class: 'card empty' }, el('p', null, 'This node serves no namespace'),
+      el('p', null, 'It may still be starting. But namespaces with a key appear only if the program names them in the option "namespaces".')))
     return
   }
   drawHeader()

@@ -8,7 +8,7 @@ import { drawTimeline } from './timeline.js'
 
 /** Returns what is wrong with a group, in words, or undefined. */
 export function problemOf (group) {
-  const { faultTolerance, faults = [], leader, members, otherGroups, needsDecision, missingPath, joinRefusal, state, backups } = group
+  const { faultTolerance, faults = [], leader, members, otherGroups, needsDecision, missingPath, joinRefusal, state, backups, unready } = group
   const why = faults.length === 0 ? '' : `: ${faults.join(', and ')}`
   if (needsDecision !== undefined) return { level: 'bad', text: needsDecision }
   if (joinRefusal !== undefined) return { level: 'bad', text: `Not admitted: ${joinRefusal}` }
@@ -17,7 +17,8 @@ export function problemOf (group) {
   if (otherGroups > 0) return { level: 'bad', text: 'There is a second group under this name. They share no data' }
   if (state === 'forming') return { level: 'warn', text: 'The group is forming' }
   if (faultTolerance < 0) return { level: 'bad', text: `The majority of the voters is lost, so nothing can be written${why}` }
-  if (leader === undefined) return { level: 'bad', text: 'There is no leader, so nothing can be written' }
+  if (unready !== undefined && leader === undefined) return { level: 'bad', text: 'There is no leader, so nothing can be written' }
+  if (unready !== undefined) return { level: 'warn', text: `Not ready: ${unready}` }
   const short = members.filter(({ disk }) => disk !== undefined && disk.state !== 'ok')
   if (short.length > 0) return { level: 'warn', text: `Short of disk space: ${short.map(({ peer }) => shortPeer(peer)).join(', ')}` }
   const voters = members.filter(({ voter }) => voter).length

@@ -36,6 +36,8 @@ export class BootstrapAddress {
   /** Time at which the name was resolved. Undefined while the resolver works, and after it has failed. */
   #resolvedAt: number | undefined
   #timer: Timer | undefined
+  /** The present lookup, or else the last one. It never rejects. */
+  #resolving: Promise<void> | undefined
   /** A node that has a connection does not resolve the name before this time. */
   #restsUntil = 0
   readonly #stopping = new AbortController()
@@ -79,6 +81,15 @@ export class BootstrapAddress {
     if (this.init.clock.now() - this.#resolvedAt >= (this.#otherNodes().length === 0 ? ALONE_MS : FORMING_MS)) this.#resolve()
   }
 
+  /** See `BootstrapDialer.identify`. A name server that is silent gets no extra lookup. */
+  async identify (): Promise<void> {
+    await this.#resolving
+    const isDue = this.#failures.count > 0 && this.#restsUntil - this.init.clock.now() < RETRY.maxMs
+    if (isDue && !this.#stopping.signal.aborted) this.#resolve()
+    await this.#resolving
+    await Promise.all([...this.#targets.values()].map(async target => { await target.identify() }))
+  }
+
   /**
    * Returns the targets that stand for other nodes. A host may have an IPv4 and an IPv6 address, and its node may listen on only one. So
    * silent addresses count in only one IP version, or the nodes could never reach a majority of them.
@@ -98,7 +109,7 @@ export class BootstrapAddress {
     const beganAt = clock.now()
     this.#timer?.cancel()
     this.#resolvedAt = undefined
-    resolve(this.address, signal).then(addresses => {
+    this.#resolving = resolve(this.address, signal).then(addresses => {
       if (signal.aborted) return
       this.#resolvedAt = clock.now()
       this.#timer = clock.setTimer(RESOLVE_MS, () => { this.#resolve() })

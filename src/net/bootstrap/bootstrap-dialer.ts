@@ -49,6 +49,12 @@ export class BootstrapDialer {
   status (): BootstrapStatus[] { return this.#addresses.flatMap(address => address.status() ?? []) }
 
   /**
+   * Tries the addresses at which no node has answered yet, without waiting for their back-off. Such a node may have connected to this one,
+   * but only a dial shows who has the address. Never rejects.
+   */
+  async identify (): Promise<void> { await Promise.all(this.#addresses.map(async address => { await address.identify() })) }
+
+  /**
    * Returns the bootstrap addresses without this node's own. Formation founds no group before it has reached enough of them. It calls this
    * at each of its steps, so names are resolved more often while a group forms.
    */

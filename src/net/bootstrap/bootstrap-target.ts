@@ -58,6 +58,8 @@ export class BootstrapTarget {
   /** Whether the present dial, or else the last one, was accepted and got no answer. */
   #isSilent = false
   #timer: Timer | undefined
+  /** The present dial, or else the last one. It never rejects. */
+  #dialing: Promise<void> | undefined
   readonly #abort = new AbortController()
 
   /** `source`: the bootstrap address as the program gave it. */
@@ -80,6 +82,17 @@ export class BootstrapTarget {
   stop (): void {
     this.#abort.abort()
     this.#timer?.cancel()
+  }
+
+  /** Dials at once if no node has ever answered here. A dial that is under way may have begun before its node listened. */
+  async identify (): Promise<void> {
+    await this.#dialing
+    if (this.hasAnswered || this.#abort.signal.aborted) return
+    if (this.#timer !== undefined) {
+      this.#timer.cancel()
+      this.#dial()
+    }
+    await this.#dialing
   }
 
   entryPoint (): EntryPoint {
@@ -109,7 +122,7 @@ export class BootstrapTarget {
       acceptedAt = clock.now()
       this.#isSilent = true
     }
-    connectionManager.openConnection(this.address, { signal, onProgress }).then(({ remotePeer }) => {
+    this.#dialing = connectionManager.openConnection(this.address, { signal, onProgress }).then(({ remotePeer }) => {
       if (signal.aborted) return
       this.#isSilent = false
       this.#connectedTo = this.#lastPeer = remotePeer.toString()

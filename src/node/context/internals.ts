@@ -39,6 +39,10 @@ export interface NodeInternals {
   whyNotReady: (expected?: Expected) => readonly Unreadiness[]
   /** Returns the reasons why the node should not stop now. No part of the result is older than the call. */
   objectionsToStop: (expected?: Expected) => Promise<Objection[]>
+  /** Reports trouble to the node's logger. */
+  warn: (message: string, kind: 'dashboard' | 'stop') => void
+  /** Returns the handlers and locks of the program. */
+  work: () => RunningWork
   /**
    * Marks the node as draining before its application has answered the last request, and returns its work. Other nodes that drain keep
    * their votes for it until its own `drain` has ended, which takes `ms` at most.

@@ -1,3 +1,4 @@
+import type { BootstrapDialer } from '../../net/bootstrap/bootstrap-dialer.js'
 import type { NodePools } from './node-pools.js'
 import type { ActiveNamespaces } from './active-namespaces.js'
 import type { Openings } from './openings.js'
@@ -105,6 +106,10 @@ export interface NodeContext {
   readonly commandSet: number
   /** Returns the addresses by which this node enters the mesh. Undefined if it has none. */
   readonly entryPoints: (() => readonly EntryPoint[]) | undefined
+  /** Returns the dialer of those addresses. A program's own libp2p node has none. */
+  readonly bootstrap?: (() => Pick<BootstrapDialer, 'identify' | 'status'> | undefined) | undefined
+  /** Returns whether the node has begun to close its clients and namespaces. */
+  readonly isStopping: () => boolean
   /** Returns whether no other node can know this one. Undefined if the node's options allow that already. */
   readonly isUnknown: (() => Promise<boolean>) | undefined
   /** Reports a long wait for a group. */

@@ -32,7 +32,7 @@ export function guestError ({ namespace, joinRefusal }: Pick<MemberState, 'joinR
 export interface MemberStateInit {
   readonly namespace: string
   readonly options: Pick<ResolvedJoinOptions, 'requestMs' | 'timings'>
-  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines'>
+  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines'> & Partial<Pick<NodeContext, 'isStopping'>>
   /** Says why there is no group yet. */
   readonly notFormed: () => string
   /** Says why the group does not serve a call. `origin`: the peer that gets the text. */
@@ -162,12 +162,16 @@ export class MemberState {
   }
 
   /** Refuses new calls, and ends the waits under way. */
-  stop (): void { this.#stopping.abort(this.isDeleted ? deletedError(this.namespace) : new ClosedError(`${this.namespace} is closing`)) }
+  stop (): void {
+    const why = this.init.node.isStopping?.() === true ? ', because its node stops' : ''
+    this.#stopping.abort(this.isDeleted ? deletedError(this.namespace) : new ClosedError(`${this.namespace} is closing${why}`))
+  }
 
   checkOpen (): void {
     if (this.isDeleted) throw deletedError(this.namespace)
     if (this.#state === 'closed' || this.isStopping) {
-      throw new HandleClosedError(`${this.namespace} is closed on this node: join it again`)
+      const why = this.init.node.isStopping?.() === true ? ', because its node has stopped' : ' on this node: join it again'
+      throw new HandleClosedError(`${this.namespace} is closed${why}`)
     }
     if (this.#failure !== undefined) throw this.#failure
     if (this.#state === 'removed' && this.group === undefined) {

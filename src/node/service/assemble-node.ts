@@ -90,7 +90,7 @@ export interface NodeStorage extends Pick<BackupTargetsInit, 'openTarget'> {
 /** The members of the context that the owner of a node provides as they are. */
 type Given = Pick<NodeContext,
   'components' | 'logger' | 'clock' | 'random' | 'newId' | 'deadlines' | 'commandSet' | 'entryPoints' | 'isUnknown' | 'work' | 'pools' |
-  'isOperator' | 'objectionsToStop' | 'makeGuest'>
+  'isOperator' | 'objectionsToStop' | 'makeGuest' | 'bootstrap'>
 
 export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'>, Pick<NodeHealthInit, 'probes'> {
   readonly network: NodeNetwork
@@ -110,6 +110,7 @@ export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'>,
 export class AssembledNode {
   readonly context: NodeContext
   readonly #balancer: LeaderBalancer | undefined
+  #isStopping = false
   readonly #rendezvous: Rendezvous
 
   /** `stops` gets the stop of each part. */
@@ -150,6 +151,7 @@ export class AssembledNode {
       scheduler, store, engine, deletions, backups, addressBook, names, health, exchange, silences, rendezvous, active, openings,
       space: engine && storage && this.#makeSpace(engine, storage.disk, names),
       balancer: this.#balancer,
+      isStopping: () => this.#isStopping,
       outages,
       formingNotice: new FormingNotice(deadlines, message => {
         outages.noteWarning()
@@ -201,6 +203,7 @@ export class AssembledNode {
   /** Closes clients and namespaces. Call it while there are still connections, so that the namespaces can hand over their leadership. */
   async beforeStop (clients: ReadonlyArray<{ close: () => Promise<void> }>, hosts: ReadonlyMap<string, Closable>): Promise<void> {
     const { space, deadlines, dialer, forming, logger, openings, scheduler } = this.context
+    this.#isStopping = true
     // First, or other nodes would hand leadership over to this one while it stops.
     this.#balancer?.stop()
     // Closes take turns with openings and foundings, so most namespaces would otherwise be opened only to be closed.

@@ -2,6 +2,7 @@ import { RunningWork } from '../../recipes/shared/running-work.js'
 import { INTERNALS } from '../context/internals.js'
 import { NodePools } from '../context/node-pools.js'
 import { whyNotReady } from './node-readiness.js'
+import { ProcessWarnings } from './process-warnings.js'
 import { objectionsToStop } from './safe-to-stop.js'
 import type { Raft } from '../../api/api.js'
 import type { NodeInternals, WithInternals } from '../context/internals.js'
@@ -16,6 +17,8 @@ export function internalsOf (raft: Raft & Partial<WithInternals<NodeInternals>>)
       ...facts, expected, isStopping: false, opensGroups: false, wasReady: false, isDiskStalled: raft.stats().diskStalled === true
     }),
     objectionsToStop: async expected => await objectionsToStop({ ...facts, expected, isStarting: () => false, joins: new Map() }),
+    warn: (message, kind) => { new ProcessWarnings().emit(kind, message) },
+    work: () => new RunningWork(),
     beginDrain: () => new RunningWork()
   }
 }

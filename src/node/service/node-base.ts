@@ -1,10 +1,13 @@
 import { raceSignal } from 'race-signal'
 import { checkReady } from '../../api/ready-options.js'
 import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
+import { systemClock } from '../../base/async/clock.js'
 import { rethrowFor, traceCalls } from '../../base/caller-stack.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { MembershipError } from '../../errors.js'
 import { INTERNALS } from '../context/internals.js'
+import { checkGrace } from './end-work.js'
+import { describeSlowClose, describeSlowDrain, SLOW_LEAVE, slowStopMs } from './slow-stop.js'
 import type { Drained, Raft, RaftNodeEvents, ShutdownOptions, StopCheck, StopOptions } from '../../api/node.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { NodeInternals, WithInternals } from '../context/internals.js'
@@ -16,8 +19,9 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
   #stopped: Promise<void> | undefined
   /** Whether the first call of `stop` has asked to leave. */
   #leaves = false
+  #hasWarned = false
 
-  abstract get raft (): Pick<Raft, 'drain'> & WithInternals<NodeInternals>
+  abstract get raft (): Pick<Raft, 'drain' | 'joined' | 'namespaces'> & WithInternals<NodeInternals>
 
   protected get isStopping (): boolean { return this.#stopped !== undefined }
 
@@ -45,9 +49,24 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
     checkOptions(options, ['grace', 'leave', 'onProgress'], 'the options of shutdown')
     const { onProgress } = checkReady({ onProgress: options.onProgress })
     const leave = checkBoolean(options.leave, false, 'leave')
-    const drained = await this.raft.drain({ grace: options.grace })
-    await this.stop({ leave, onProgress })
-    return drained
+    const notice = systemClock.setTimer(slowStopMs(checkGrace(options)), () => { this.#warnOfSlowShutdown() })
+    try {
+      const drained = await this.raft.drain({ grace: options.grace })
+      await this.stop({ leave, onProgress })
+      return drained
+    } finally {
+      notice.cancel()
+    }
+  }
+
+  /** Warns only once, because each signal to the process may call `shutdown`. */
+  #warnOfSlowShutdown (): void {
+    if (this.#hasWarned) return
+    this.#hasWarned = true
+    const { raft } = this
+    const { warn, work } = raft[INTERNALS]
+    if (!this.isStopping) warn(describeSlowDrain(work(), raft), 'stop')
+    else warn(this.#leaves ? SLOW_LEAVE : describeSlowClose(false), 'stop')
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }

@@ -16,7 +16,7 @@ import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
 /** Kinds of failures that hit every item of a queue alike. */
-const LIMITED: ReadonlyArray<Failure['kind']> = ['room', 'ack', 'blocked', 'repetition', 'stuck']
+const LIMITED: ReadonlyArray<Failure['kind']> = ['room', 'ack', 'blocked', 'repetition', 'stuck', 'lock']
 /** Maximum number of causes that are printed with an error. */
 const MAX_CAUSES = 4
 /** A peer id that is not part of an address or of a member id. */

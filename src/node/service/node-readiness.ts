@@ -35,7 +35,7 @@ export function whyNotServing (cluster: Cluster, hasLeader = cluster.leader() !=
 }
 
 /** Like {@link whyNotServing}, but ignores a change of the leader. Otherwise each handover would make all replicas unready together. */
-function whyUnready (cluster: Cluster): string | undefined {
+export function whyUnready (cluster: Cluster): string | undefined {
   return whyNotServing(cluster, cluster.leader() !== undefined || memberInternals(cluster).isChangingLeader())
 }
 

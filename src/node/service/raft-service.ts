@@ -148,7 +148,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   /** `isUnlisted`: the node's options give it no way to find other nodes or to be found. */
   constructor (
     private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean,
-    private readonly relays?: Relays, private readonly ownDht?: OwnDht
+    private readonly relays?: Relays, private readonly ownDht?: OwnDht, private readonly bootstrap?: NodeContext['bootstrap']
   ) {
     super(components.logger.forComponent('raft'))
     this.#init = resolveInit(init)
@@ -190,6 +190,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
         isStarting: () => this.opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
       })
     },
+    warn: (message, kind) => { this.components.logger.warn(message, kind) },
+    work: () => this.#work,
     beginDrain: ms => {
       this.running?.store?.[ANNOUNCE_STOP](ms + STOP_MS)
       if (!this.isDraining) this.running?.node.health?.noteDraining(true)
@@ -268,6 +270,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       name: logger.name,
       warn: logger.warn,
       work: this.#work,
+      bootstrap: this.bootstrap,
       commandSet: COMMAND_SET,
       probes: processProbes,
       newId: () => randomBytes(8).toString('hex'),
@@ -492,6 +495,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       random: node.random,
       newId: node.newId,
       work: this.#work,
+      isNodeStopping: node.isStopping,
       log: node.logger.forComponent(`raft:client:${namespace}`),
       finder: (routing, group) => {
         const keys = (): KeyRing | undefined => resolved.keys ?? this.#hosts.get(namespace)?.options.keys
@@ -500,6 +504,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
           const finder = new ClientFinder(namespace, resolved.peers, node, routing, group, keys, hostsIt, guest?.known)
           // The node of a guest follows the members by itself.
           if (guest === undefined) finder.trackMembers(() => this.#clients.size)
+          if (guest === undefined) finder.warnOfRefusals(node.formingNotice)
           return finder
         }
         const { restAfterMs: afterMs } = resolved

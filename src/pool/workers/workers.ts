@@ -1,5 +1,6 @@
 import { printAs } from '../../base/print-as.js'
 import { ClosedError, InvalidArgumentError, messageOf } from '../../errors.js'
+import { NODE_HAS_STOPPED } from '../../base/request-errors.js'
 import { checkDuration, checkOptions, describe } from '../../base/arguments.js'
 import { whenAborted } from '../../base/async/signals.js'
 import { logFailure } from '../../base/log.js'
@@ -17,6 +18,7 @@ const GRACE_MS = 10_000
 
 export type WorkersInit = Pick<WorkerSessionInit, 'ports' | 'directory' | 'handles'>
 
+export const poolStoppedError = (pool: string): Error => new ClosedError(`The pool ${pool} is closed, because ${NODE_HAS_STOPPED}`)
 export const poolClosedError = (pool: string): Error => new ClosedError(`The pool ${pool} is closed on this node: call node.pool() again`)
 
 /** The workers of a pool on this node, by the names of their work. */

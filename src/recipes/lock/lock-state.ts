@@ -13,15 +13,22 @@ export interface LockState { name: string, holder: Contender | undefined, heldSi
 
 /** Returns who holds a lock and how many wait for it. The oldest key holds it. With `named`, it names the holder and that many waiters. */
 export async function lockState (client: Reader, name: string, signal: AbortSignal, named?: number): Promise<LockState> {
+  return { name, ...await waitQueueState(client, ownPrefix('lock', name), signal, named) }
+}
+
+/** Like {@link lockState}, for the wait queue under a prefix. */
+export async function waitQueueState (
+  client: Reader, prefix: Uint8Array, signal: AbortSignal, named?: number
+): Promise<Omit<LockState, 'name'>> {
   const rows: KvRow[] = []
-  for await (const row of client.rows({ prefix: ownPrefix('lock', name), keysOnly: true, signal })) rows.push(row)
+  for await (const row of client.rows({ prefix, keysOnly: true, signal })) rows.push(row)
   const first = rows.sort((a, b) => a.createRevision - b.createRevision).slice(0, 1 + (named ?? 0))
   const [holder, ...waiters] = await Promise.all(first.map(async ({ lease, createRevision: token }) => {
     return { lease, token, ...(named === undefined || lease === 0 ? {} : await aboutLease(client, lease, signal)) }
   }))
   const since = first.at(0)?.modTime
   const held = since === undefined ? {} : { heldSince: new Date(since).toISOString() }
-  return { name, holder, ...held, waiting: Math.max(0, rows.length - 1), ...(named === undefined ? {} : { waiters }) }
+  return { holder, ...held, waiting: Math.max(0, rows.length - 1), ...(named === undefined ? {} : { waiters }) }
 }
 
 async function aboutLease (client: Reader, lease: number, signal: AbortSignal): Promise<Pick<Contender, 'by' | 'remaining'>> {

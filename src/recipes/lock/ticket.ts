@@ -3,6 +3,7 @@ import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
+import { asClause } from '../../base/as-clause.js'
 import { countCleanUps, disposeInTime, noteCleanUp } from '../shared/clean-up.js'
 import { hasMoved, keyInGroup, nameHolder } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
@@ -55,6 +56,8 @@ export class Ticket implements HeldPosition {
 
   /** A release whose response is still on its way has not ended the ticket yet. */
   get isOver (): boolean { return this.#leaving === undefined && this.lease.remaining() <= 0 }
+
+  get label (): string { return `${asClause(this.what)} of ${this.context.namespace ?? 'its namespace'}` }
 
   warn (why = 'its node shuts down'): void { this.#ended.abort(() => new LockLostError(`${this.what} ends, because ${why}`)) }
 

@@ -1,5 +1,6 @@
 import { ClosedError, UnavailableError } from '../../errors.js'
 import { giveUpOnError } from './ticket.js'
+import { warnOfLongWait } from './long-wait.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
 import { graceOf } from '../shared/lease-ttl.js'
@@ -61,6 +62,8 @@ export async function takeTurn (
 
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms`))
   const waiting = waitLimit?.signal ?? signal
+  // A candidate is meant to wait for as long as the leader lives.
+  const endWarning = waitLimit === undefined && !queue.isRole ? warnOfLongWait(context, queue, ticket, turn.permits) : undefined
   let responds = false
   try {
     await giveUpOnError(ticket, waiting, async () => {
@@ -74,6 +77,8 @@ export async function takeTurn (
     if (!(error instanceof WaitOverError) || error === signal?.reason) throw error
     if (responds) throw Object.assign(new WaitOverError(`${error.message}: others hold it or wait for it`), { code: 'NOT_FREE' })
     throw new WaitOverError(`${error.message}: the group does not respond, so it is unknown whether others still hold it`)
+  } finally {
+    endWarning?.()
   }
   return await hold(context, queue, turn, ticket, { ttl, signal })
 }

@@ -34,6 +34,8 @@ export interface TicketCount {
 
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
 export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'> {
+  /** For messages. */
+  readonly namespace?: string
   readonly kv: KeyValue
   /**
    * Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. The answer to a

@@ -9,6 +9,8 @@ export interface HeldPosition {
   /** Whether it is a candidacy or a leadership, which lasts until something ends it. */
   readonly isRole: boolean
   readonly isOver: boolean
+  /** Names it and its namespace within a sentence, such as `the lock "backup" of /raft/shop`. */
+  readonly label: string
   /** Aborts the holder's signal, but keeps the position. */
   warn: () => void
   giveUp: () => Promise<void>

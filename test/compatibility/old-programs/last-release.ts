@@ -76,6 +76,12 @@ export const EDITS: readonly Edit[] = [
     to: '',
     reason: 'members keep their logs during a dispute, so a new member replays the mark and learns of the dispute'
   },
+  ...['Missing are 2 of 3: web-[23] .*, web-[23] .*knew when it stopped', 'Missing are 2 of 3: web-[23] .*--min-voters 1'].map(from => ({
+    file: 'integration/long/membership/waiting-calls.test.ts',
+    from,
+    to: '2 of 3: web-[23] .*, web-[23] .*lost-majority',
+    reason: 'a restarted node names a page in the place of the ways out that can lose data'
+  })),
   {
     file: 'integration/cli/terminal.test.ts',
     from: '.groups).toEqual([{ namespace: NS, clusterId: null, setAside: [] }])',

@@ -39,6 +39,24 @@ function setup (addresses = [address], resolve?: ResolveName): World {
 }
 
 describe('BootstrapDialer', () => {
+  it('identifies a node whose name and address have failed before, without their back-off, and dials no known node again', async () => {
+    const ip = multiaddr('/ip4/10.0.0.2/tcp/4001')
+    let exists = false
+    const world = setup([multiaddr('/dns4/web-2/tcp/4001')], async () => exists ? [ip] : await Promise.reject(new Error('ENOTFOUND')))
+    world.up = false
+    world.dialer.start()
+    await world.clock.advance(20_000)
+    exists = true
+    await world.dialer.identify()
+    expect(world.dialer.entryPoints()).toEqual([{ address: `/dns4/web-2/tcp/4001 at ${ip.toString()}`, tried: true }])
+    world.up = true
+    await world.dialer.identify()
+    expect(world.dialer.entryPoints()).toMatchObject([{ peer: other.toString() }])
+    world.dial.mockClear()
+    await world.dialer.identify()
+    expect(world.dial).not.toHaveBeenCalled()
+  })
+
   it('connects, and dials again when the connection is lost', async () => {
     const world = setup()
     world.dialer.start()

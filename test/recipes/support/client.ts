@@ -10,6 +10,7 @@ import type { Proposed } from '../../../src/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../../../src/protocol/queries.js'
 import type { RunningWork } from '../../../src/recipes/shared/running-work.js'
 import type { Clock } from '../../../src/base/async/clock.js'
+import type { Log } from '../../../src/base/log.js'
 import type { SimGroup } from './group.js'
 import type { AbortOptions } from '@libp2p/interface'
 
@@ -34,6 +35,7 @@ export interface ClientInit {
   readonly self?: string
   /** The work that a shutdown of its node ends. */
   readonly work?: RunningWork | undefined
+  readonly log?: Log | undefined
 }
 
 /** Delay of a `late` write in ms. */
@@ -64,7 +66,7 @@ export class SimClient extends KvHandle {
     setMaxListeners(0, this.closing.signal)
     this.context = {
       self: init.self, work: init.work, clock: this.process, requestMs: 10_000, random: init.random,
-      newId: () => (++ids).toString(16).padStart(16, '0'), log: silentLog, signal: this.closing.signal
+      newId: () => (++ids).toString(16).padStart(16, '0'), log: init.log ?? silentLog, signal: this.closing.signal
     }
   }
 

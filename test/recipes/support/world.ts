@@ -2,6 +2,7 @@ import { SimClock } from '../../engine/support/sim-clock.js'
 import { Random } from '../../simulation/random.js'
 import { SimClient } from './client.js'
 import { SimGroup } from './group.js'
+import type { Log } from '../../../src/base/log.js'
 import type { RunningWork } from '../../../src/recipes/shared/running-work.js'
 
 /** Maximum simulated time in ms that a test waits for a condition. */
@@ -21,10 +22,10 @@ export class World {
 
   constructor (readonly seed = 1) { this.random = new Random(seed) }
 
-  client (work?: RunningWork): SimClient {
+  client (work?: RunningWork, log?: Log): SimClient {
     const client = new SimClient({
       clock: this.clock, group: this.group, random: () => this.random.next(), delay: () => 1 + Math.floor(this.random.next() * this.slowness),
-      self: `node ${this.clients.length + 1}`, work
+      self: `node ${this.clients.length + 1}`, work, log
     })
     this.clients.push(client)
     return client

@@ -1,6 +1,7 @@
 import { TimedShare } from '../../../base/async/timed-share.js'
 import { Formation } from '../../../formation/index.js'
 import { FormationRecordStore } from './formation-record.js'
+import { warnOfMissedEntries } from './missed-entries.js'
 import { MissingPaths } from './missing-paths.js'
 import { rolloutOf } from './rollout.js'
 import { encodePolicy, provisionalPolicy, withMachineVersion } from '../../../access/policy.js'
@@ -224,15 +225,10 @@ export class NamespaceFormation {
   /** Call it when this node founds a group. Warns of peers that may have one, and could not prevent that. */
   #warnOfUnseenGroups (): void {
     const { member: { namespace }, node, options: { bootstrap, useDht }, peers } = this.init
-    const { givenUp, missedEntries, signsOfGroups } = this.#started
-    // The few peers may all be new, and the mesh behind that address. A group of `auto` gives way when it meets another one.
+    const { givenUp, answerers, signsOfGroups } = this.#started
+    // The few peers may all be new, and the mesh behind an address. A group of `auto` gives way when it meets another one.
     const mayMissMesh = useDht && bootstrap.mode !== 'auto' && node.exchange.peers().length < NEAREST
-    const missed = mayMissMesh ? node.silences.takeUnreported(missedEntries) : []
-    if (missed.length > 0) {
-      node.warn(`This node founds a group of ${namespace} without an answer from the bootstrap address ${missed.join(', ')}. ` +
-        'Its search has missed any group that only that node knows: start it, or remove its address. ' +
-        'Later foundings do not repeat this warning', 'dht')
-    }
+    if (mayMissMesh && answerers !== undefined && bootstrap.waitForAddresses !== false) void warnOfMissedEntries(node, namespace, answerers)
     const hosts = givenUp.filter(peer => peers.candidates.isNamed(peer))
     if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
     if (signsOfGroups.length === 0) return

@@ -34,9 +34,8 @@ const OVERLOADED_LAG_MS = 250
 
 const SHRINK = 'To run fewer nodes, set minVoters: 1 (--min-voters 1) before you scale down. '
 const RECOVER = 'If the voters are gone for good, use "raftmesh recover"'
-/** A recovery from this node's old data would found a second group beside the one that runs. */
-const REJOIN_OR_RECOVER = 'If the group runs on other nodes now, run "raftmesh leave --force" on this node and restart it, ' +
-  'so that it joins as a new member. Use "raftmesh recover" only if the group runs nowhere, and its voters are gone for good'
+/** Most restarted nodes only wait for the others. The ways out can lose data or found a second group, so they need the whole page. */
+const AFTER_RESTART = 'If they are gone, or the group has other voters by now, see docs/operating/lost-majority.md'
 
 const RESTORE_VOTER = 'It listens at the address of a voter, and without that voter the group has no majority. ' +
   'Put its data directory back, or recover the group on a node that has its data: see docs/operating/lost-majority.md'
@@ -57,17 +56,18 @@ export function explainVoters (facts: VoterFacts): string {
   if (!isLost && leader === self) return 'this member leads, but its voters have not confirmed the request in time. Try again'
   const others = voters.filter(peer => peer !== self)
   if (describe === undefined || others.length === 0) return 'a majority of its voters may be out of reach'
-  const outdated = isResuming ? ' These are the voters that this node knew when it stopped, and the group may have others by now.' : ''
   // Voters that are known to run need no start, and a recovery would split the group.
   const mayRun = (peer: string): boolean => !missing.includes(peer) || apart?.peers.includes(peer) === true
   if (apart !== undefined && halves.every(half => faultTolerance(half, mayRun) >= 0)) return apart.description
   const emptied = isLost ? missing.find(peer => facts.successorOf?.(peer) !== undefined) : undefined
   if (emptied !== undefined) return `the data of ${facts.successorOf?.(emptied)} is gone. ${RESTORE_VOTER}`
   if (isLost) {
-    return `a majority of its voters is out of reach. Missing are ${missing.length} of ${voters.length}: ` +
-      `${missing.map(describe).join(', ')}.${outdated} Start the missing voters. ` +
-      `${mayShrinkFurther ? SHRINK : ''}${isResuming ? REJOIN_OR_RECOVER : RECOVER}`
+    const list = `${missing.length} of ${voters.length}: ${missing.map(describe).join(', ')}`
+    if (isResuming) return `a majority is out of reach, so start the missing voters, which are ${list}. ${AFTER_RESTART}`
+    return `a majority of its voters is out of reach. Missing are ${list}. Start the missing voters. ` +
+      `${mayShrinkFurther ? SHRINK : ''}${RECOVER}`
   }
+  const outdated = isResuming ? ' These are the voters that this node knew when it stopped, and the group may have others by now.' : ''
   // A link does not prove that the group runs on that node.
   return `no majority of its voters has elected a leader. The other voters are ${others.map(describe).join(', ')}.${outdated} ` +
     'If this lasts, check that they run, have joined the namespace and reach each other'

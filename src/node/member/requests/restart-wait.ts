@@ -1,3 +1,4 @@
+import { asClause } from '../../../base/as-clause.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { MemberView } from '../member-state.js'
 import type { Timer } from '../../../base/async/clock.js'
@@ -48,7 +49,7 @@ export class RestartWait {
     // An ordinary election is not worth a warning.
     if (route.isCutOff) {
       const limit = options.isOptional ? 'until the group is back' : 'for up to two minutes after this restart'
-      this.#notice ??= formingNotice?.begin(() => `Calls wait ${limit}. ${member.leaderless().message}`)
+      this.#notice ??= formingNotice?.begin(() => `Calls wait ${limit}, because ${asClause(member.leaderless().message)}`)
     }
     this.#nextLook = deadlines.add(options.timings.electionMs / 2, () => {
       this.#keepSearching()

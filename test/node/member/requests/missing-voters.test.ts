@@ -17,16 +17,16 @@ describe('the reason why a group serves no call', () => {
   })
 
   it('says after a restart that the voters may have changed', () => {
-    expect(explain({ isResuming: true })).toContain('knew when it stopped')
-    expect(explain({})).not.toContain('knew when it stopped')
+    expect(explain({ isResuming: true, unreachable: ['c'] })).toContain('knew when it stopped')
+    expect(explain({ unreachable: ['c'] })).not.toContain('knew when it stopped')
   })
 
   it('does not recommend minVoters where it would change nothing', () => {
     expect(explain({ mayShrinkFurther: false })).toMatch(/Start the missing voters\. If the voters are gone for good/)
   })
 
-  it('tells a node that returns how to join a group that has replaced all its voters', () => {
-    expect(explain({ isResuming: true })).toMatch(/"raftmesh leave --force" on this node.*"raftmesh recover" only if the group runs nowhere/)
+  it('gives a node that returns only the harmless remedy, and a page for the others', () => {
+    expect(explain({ isResuming: true })).toMatch(/^[^.]*start the missing voters[^.]* 2 of 3: web-b, web-c\. [^."]*docs\/operating\/lost-majority\.md$/)
     expect(explain({ isResuming: true, stranded: 'A person must decide' })).toBe('A person must decide')
   })
 

@@ -1,0 +1,61 @@
+import { messageOf } from '../../errors.js'
+import { logFailure } from '../../base/log.js'
+import { waitQueueState } from './lock-state.js'
+import type { Ticket } from './ticket.js'
+import type { WaitQueue } from './wait-queue.js'
+import type { RecipeContext } from '../shared/context.js'
+
+/** Time in ms for which a call may wait for a lock or a permit without a warning. */
+const QUIET_MS = 60_000
+/** Maximum number of held locks that a warning names. */
+const MAX_NAMED = 5
+
+/** The wait queues of each handle in which a call has warned, and still waits. Thousands of calls must not each read the whole queue. */
+const reported = new WeakMap<RecipeContext, Set<string>>()
+
+/** Warns once if a call waits for long, because nothing else shows a deadlock or a forgotten release. Call the result when the wait ends. */
+export function warnOfLongWait (context: RecipeContext, queue: WaitQueue, ticket: Ticket, permits: number): () => void {
+  const { what } = queue
+  let ended: AbortController | undefined
+  const warn = async (signal: AbortSignal): Promise<void> => {
+    const holder = await describeHolder(context, queue, permits, signal)
+    if (signal.aborted) return
+    const message = `a call has waited for a minute for ${ticket.label}, and goes on waiting`
+    logFailure(context.log, { kind: 'lock', source: what, message, error: `${holder}. ${describeOwn(context, ticket)}` })
+  }
+  const timer = context.clock.setTimer(QUIET_MS, () => {
+    const queues = reported.get(context) ?? new Set()
+    if (queues.has(what)) return
+    reported.set(context, queues.add(what))
+    ended = new AbortController()
+    void warn(ended.signal)
+  })
+  return () => {
+    timer.cancel()
+    if (ended !== undefined) reported.get(context)?.delete(what)
+    ended?.abort()
+  }
+}
+
+/** Never rejects. */
+async function describeHolder ({ kv }: RecipeContext, { prefix }: WaitQueue, permits: number, signal: AbortSignal): Promise<string> {
+  try {
+    const { holder, heldSince } = await waitQueueState(kv, prefix, signal, 0)
+    if (holder === undefined) return 'it has no holder any more'
+    const who = holder.by === undefined ? `lease ${holder.lease}` : `${holder.by} with lease ${holder.lease}`
+    const since = heldSince === undefined ? '' : ` since ${heldSince}`
+    return permits === 1 ? `${who} holds it${since}` : `the oldest of its ${permits} holders is ${who}${since}`
+  } catch (error) {
+    return `its holder is not known (${messageOf(error)})`
+  }
+}
+
+function describeOwn ({ work }: RecipeContext, ticket: Ticket): string {
+  const held = [...new Set(work?.positions.filter(({ isHeld }) => isHeld).map(({ label }) => label))]
+  const list = `${held.slice(0, MAX_NAMED).join(', ')}${held.length > MAX_NAMED ? ` and ${held.length - MAX_NAMED} more` : ''}`
+  const own = held.length === 0 ? 'This process holds no lock' : `This process holds ${list}`
+  const advice = held.includes(ticket.label)
+    ? 'So check that this call is not nested in that hold, and that each holder calls release()'
+    : 'Check that all processes take their locks in the same order, and release them'
+  return `${own}. ${advice}. If such a wait is normal, limit it with the option wait`
+}
