@@ -88,7 +88,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/too old for the option accessToken/g, 'too old for access tokens'],
   [/, or scan without the option ttls/g, ''],
   [/: create another one with (the node's |node\.services\.raft\.)client\(\)/g, ': try again'],
-  [/(is closed, because its node has stopped)(: await all calls before stop\(\) or shutdown\(\))?/g, '$1: try again, or use another node'],
+  [/(, because its node has stopped)(: await all calls before stop\(\) or shutdown\(\))?/g, '$1: try again, or use another node'],
   [/: call node\.pool\(\) again/g, ': try again, or use another node'],
   [/: call join\('[^']*'\) first/g, ': use a node that has'],
   [/close the handle and join again to come back/g, 'add it again with "raftmesh member add"', 'use another node'],

@@ -13,7 +13,7 @@ const MAX_NAMED = 5
 /** The wait queues of each handle in which a call has warned, and still waits. Thousands of calls must not each read the whole queue. */
 const reported = new WeakMap<RecipeContext, Set<string>>()
 
-/** Warns once if a call waits for long, because nothing else shows a deadlock or a forgotten release. Call the result when the wait ends. */
+/** Warns once if a call waits long, because nothing else shows a deadlock or a forgotten release. Call the result when the wait ends. */
 export function warnOfLongWait (context: RecipeContext, queue: WaitQueue, ticket: Ticket, permits: number): () => void {
   const { what } = queue
   let ended: AbortController | undefined

@@ -18,8 +18,10 @@ afterEach(async () => {
 
 function setTime (time: number): void { world.wallOffset += time - world.clock.wall() }
 
-async function rewrite (key: string, change: (row: Record<string, any>) => void): Promise<void> {
-  const row = JSON.parse(await world.run(leader.getText(key)) ?? '') as Record<string, unknown>
+interface Row { schedule: { timeZone: string }, cursor: number }
+
+async function rewrite (key: string, change: (row: Row) => void): Promise<void> {
+  const row = JSON.parse(await world.run(leader.getText(key)) ?? '') as Row
   change(row)
   await world.run(leader.set(key, JSON.stringify(row)))
 }
