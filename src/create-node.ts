@@ -287,7 +287,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
     // A pool joins its first namespace with this option much later.
     const { backups } = options ?? {}
     if (backups !== undefined && this.store !== undefined) checkBackupTarget(resolveBackupOptions(backups), this.store.dataDir)
-    const pool = await this.raft.pools.open(name, options?.optional === true, async () => {
+    const pool = await this.#running.pools.open(name, options?.optional === true, async () => {
       const log = this.#logger.forComponent('raft:pool')
       const ports = poolPorts({ libp2p: this.libp2p, store: this.store?.store, nodeName: this.#logger.name, log }, name)
       return await createPool(adapt(ports), name, options)

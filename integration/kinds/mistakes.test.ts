@@ -5,6 +5,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { generateEncryptionKey } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
+import { runCli } from '../support/cli-process.js'
 import { ALONE, keepingWarnings, Nodes, WAIT } from './kinds.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
@@ -33,17 +34,18 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     const node = await nodes.add(kind, 'a', { bootstrap: [...hub.addresses(), `127.0.0.1:${port}`], logger: keepingWarnings(lines) })
     const client = node.client('/raft/none', { timeouts: { request: 3_000 } })
     await vi.waitFor(() => { expect(node.bootstrap()[0].connected).toBe(true) }, WAIT)
-    await expect(client.get('a')).rejects.toThrow('does not serve /raft/none')
+    await expect(client.get('a')).rejects.toThrow(/does not serve \/raft\/none.*ECONNREFUSED/)
     expect(lines.join()).not.toContain('reaches no node')
 
     const [closed, shop] = [node.client(SHOP), await node.join(SHOP, ALONE)]
     const [left, pool] = await Promise.all([node.join('/raft/left', ALONE), node.pool('/raft/pool', { replicas: 1, directory: ALONE })])
+    const tenant = await pool.open('t')
     await Promise.all([closed.close(), left.close()])
     expect(await messageOf(async () => await closed.get('a'))).toMatch(/create another one with the node's client\(\)/)
     expect(await messageOf(async () => await left.get('a'))).toMatch(/(join it again|is closing)$/)
     await node.stop()
     const late = [() => client.set('a', '1'), () => client.lock('l'), () => shop.set('a', '1'), () => shop.get('a'), () => pool.open('t'),
-      () => node.client(SHOP), () => node.join(SHOP)]
+      () => tenant.set('a', '1'), () => node.client(SHOP), () => node.join(SHOP), () => node.pool('/raft/other')]
     expect(await Promise.all(late.map(messageOf))).toEqual(late.map(() => expect.stringMatching(/node (has stopped|stops)/)))
   })
 
@@ -53,6 +55,7 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     const node = await nodes.add(kind, 'a', { logger: keepingWarnings(lines) })
     const options = { ...ALONE, encryptionKey: generateEncryptionKey() }
     await Promise.all([node.join(SHOP, options), node.join('/raft/mail', options), node.join('/raft/open', ALONE)])
+    await (await node.pool('/raft/pool', { replicas: 1, directory: ALONE, encryptionKey: options.encryptionKey })).open('t')
     const shown = async (namespaces?: string[]): Promise<string[]> => {
       const reader = (await (await nodes.mount(node, { namespaces })).call('/v1/mesh')).body!.pipeThrough(new TextDecoderStream()).getReader()
       let text = ''
@@ -63,7 +66,7 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     const warnings = (): string[] => lines.filter(line => line.includes('leave out'))
     expect([await shown([SHOP]), warnings()]).toEqual([[SHOP], []])
     expect(await shown()).toEqual(['/raft/open'])
-    expect(warnings()).toEqual([expect.stringMatching(/leave out \/raft\/mail, \/raft\/shop, because .*encryptionKey.*option namespaces/)])
+    expect(warnings()).toEqual([expect.stringMatching(/out \/raft\/mail, the pool \/raft\/pool, \/raft\/shop, because .*Key.*secret.*namespaces/)])
   })
 
   it('says what a slow shutdown waits for, and after a lone restart only to start the other voter', async () => {
@@ -76,7 +79,7 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     await b.shutdown({ grace: '1m' })
     await Promise.all([a.shutdown({ grace: 0 }), a.shutdown({ grace: 0 })])
     const stops = (lines: string[]): string[] => lines.filter(line => line.includes('The stop of this node'))
-    expect([stops(ofLast), stops(ofFirst)]).toEqual([[expect.stringMatching(/waits for the release of the lock "l" of \/raft\/shop/)], []])
+    expect([stops(ofLast), stops(ofFirst)]).toEqual([[expect.stringMatching(/release the lock "l" of \/raft\/shop.*another holder may begin/)], []])
 
     const again = await nodes.add(kind, 'a', { bootstrap: [], logger: keepingWarnings(ofRestart) })
     const waiting = messageOf(async () => await (await again.join(SHOP, expecting(2))).get('a'))
@@ -85,6 +88,10 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     await again.stop()
     await waiting
   })
+})
+
+it('the command line names the refusal of a wrong port', { timeout: 120_000 }, async () => {
+  expect((await runCli(['get', SHOP, 'a', '--peer', `127.0.0.1:${await findFreePorts()}`])).err).toContain('ECONNREFUSED')
 })
 
 it('names the OOM killer if the child of spawnNode gets SIGKILL, and not for another signal', { timeout: 120_000 }, async () => {

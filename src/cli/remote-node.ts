@@ -178,7 +178,8 @@ async function peersAt (node: InProcessNode, address: Multiaddr, signal: AbortSi
   const addresses = await raceSignal(nameResolver()(address, signal), signal)
   using ending = new LinkedSignal([signal])
   const dials = addresses.map(async each => (await node.libp2p.dial(each, { signal: ending.signal })).remotePeer.toString())
-  await Promise.any(dials)
+  // The AggregateError says only that all have failed.
+  await Promise.any(dials).catch((error: AggregateError) => { throw error.errors.at(0) ?? error })
   ending.limit(systemClock, OTHER_ADDRESSES_MS, () => new UnavailableError('another address of the name has responded'))
   return [...new Set((await Promise.allSettled(dials)).flatMap(dial => dial.status === 'fulfilled' ? [dial.value] : []))]
 }

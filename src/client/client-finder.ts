@@ -146,7 +146,13 @@ export class ClientFinder implements PeerFinder {
     this.#steps.start('the DHT', async () => { await this.#lookUp() })
   }
 
-  report (): string { return this.#steps.report(this.#failedEntries()) }
+  /** The answers of connected peers say more than a dead address does, and a report has room for only a few lines. */
+  report (): string {
+    const failed = this.#failedEntries()
+    return this.#hasConnection ? this.#steps.report([], failed) : this.#steps.report(failed)
+  }
+
+  get #hasConnection (): boolean { return this.node.components.connectionManager.getConnections().length > 0 }
 
   #failedEntries (): string[] {
     return (this.node.bootstrap?.()?.status() ?? []).flatMap(({ address, error }) => {
@@ -157,7 +163,7 @@ export class ClientFinder implements PeerFinder {
   /** A client that has known a peer has the right addresses. Its warning of an outage comes later. */
   #describeRefusals (): string | undefined {
     this.#noticeTimer = undefined
-    const isAlone = this.routing.peers().length === 0 && this.node.components.connectionManager.getConnections().length === 0
+    const isAlone = this.routing.peers().length === 0 && !this.#hasConnection
     if (!isAlone || (!this.#hasFailedDial && this.#failedEntries().length === 0)) return undefined
     return `A client of ${this.namespace} reaches no node (${this.report()}): check the address and its port, and that a node runs there`
   }

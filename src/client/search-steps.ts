@@ -35,13 +35,13 @@ export class SearchSteps {
     run().then(() => { this.#end(step, undefined) }, (error: Error) => { this.#end(step, error.message) })
   }
 
-  /** Describes how each step ended, for the error of a search that found no peer. `first`: further lines, which come before these. */
-  report (first: readonly string[] = []): string {
+  /** Describes how each step ended, for the error of a search that found no peer. `first` and `last`: further lines around these. */
+  report (first: readonly string[] = [], last: readonly string[] = []): string {
     const now = this.clock.now()
     const lines = first.concat([...this.#steps].flatMap(([name, { underWay, startedAt, outcome }]) => {
       if (outcome !== undefined) return [`${name} ${outcome}`]
       return underWay ? [`${name} has not responded for ${Math.round(now - startedAt)} ms`] : []
-    }))
+    }), last)
     const more = lines.length - MAX_REPORTED
     return [...lines.slice(0, MAX_REPORTED), ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
   }

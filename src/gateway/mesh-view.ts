@@ -97,7 +97,7 @@ export class MeshView {
 
   /** Returns the present view of the namespaces for which `isOpen` returns true. */
   snapshot (isOpen: (namespace: string) => boolean): MeshSnapshot {
-    this.served.warnOfUnserved()
+    this.served.warnOfUnserved(this.node.pools?.().map(({ name }) => name) ?? [])
     const open = this.served.all().filter(({ namespace }) => isOpen(namespace))
     const namespaces = open.slice(0, MOST).map(cluster => this.#view(cluster))
     this.#closeUnused()

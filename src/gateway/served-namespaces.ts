@@ -81,18 +81,26 @@ export class ServedNamespaces {
     return this.missing().some(name => namespace === undefined || name === namespace)
   }
 
-  /** Warns once of the namespaces that are left out for their key. Call it when a person looks, because a gateway for probes needs none. */
-  warnOfUnserved (): void {
+  /**
+   * Warns once of the namespaces that are left out for their key. Call it when a person looks, because a gateway for probes needs none.
+   * `pools`: the names of all pools of the node.
+   */
+  warnOfUnserved (pools: readonly string[]): void {
     const { raft } = this
     if (this.wanted !== undefined || this.#hasWarned) return
     this.refresh()
-    const left = raft.namespaces().filter(namespace => !this.#served.has(namespace) && raft.joined(namespace)?.isEncrypted === true)
+    const nameOf = (namespace: string): string => {
+      const pool = pools.find(name => `${namespace}/`.startsWith(`${name}/`))
+      return pool === undefined ? namespace : `the pool ${pool}`
+    }
+    const isLeft = (namespace: string): boolean => !this.#served.has(namespace) && raft.joined(namespace)?.isEncrypted === true
+    const left = [...new Set(raft.namespaces().filter(isLeft).map(nameOf))]
     if (left.length === 0) return
     this.#hasWarned = true
     const more = left.length > MAX_NAMED ? ` and ${left.length - MAX_NAMED} more` : ''
     internalsOf(raft).warn(`The dashboard and the HTTP API leave out ${left.slice(0, MAX_NAMED).join(', ')}${more}, because callers over ` +
-      'HTTP would not need the encryptionKey. To serve such a namespace, name it in the option namespaces of serveHttp() or gateway(), ' +
-      'or its pool in the option pools', 'dashboard')
+      'HTTP would not need the encryptionKey. To serve them, give serveHttp() or gateway() a secret, and name them in the option ' +
+      'namespaces, or pools in the option pools', 'dashboard')
   }
 
   noteStop (): void { this.#isStopping = true }

@@ -89,6 +89,7 @@ export class Pool implements PoolApi {
   readonly #handles: Handles
   readonly #workers: Workers
   readonly #endWorkers: PoolPorts['endWorkers']
+  #wasClosed = false
   readonly #restorer: PoolRestorer
   readonly #host: Host | undefined
   readonly #clock: Clock
@@ -237,7 +238,7 @@ export class Pool implements PoolApi {
   /** Ends all work of the pool, and leaves its groups open. A node that stops closes them together with its others. */
   async stop (): Promise<void> {
     // The workers first, because their functions may use the handles and copies while they end.
-    this.#stopping ??= (this.#endWorkers?.(this.identity.failure ?? poolClosedError(this.name)) ?? this.#workers.close()).then(async () => {
+    this.#stopping ??= (this.#endWorkers?.(this.identity.failure ?? this.#closedError()) ?? this.#workers.close()).then(async () => {
       await Promise.all([this.#host?.stop(), this.member?.stop(), this.#handles.close()])
       await this.departures.stop()
       await this.identity.stop()
@@ -247,6 +248,7 @@ export class Pool implements PoolApi {
   }
 
   async close (): Promise<void> {
+    this.#wasClosed = true
     this.#closing ??= this.stop().then(async () => {
       await this.#host?.close()
       await this.member?.close()
@@ -274,7 +276,9 @@ export class Pool implements PoolApi {
 
   #checkOpen (): void {
     if (this.identity.failure !== undefined) throw this.identity.failure
-    // A node stops its pools without closing them.
-    if (this.isClosed) throw this.#closing === undefined ? poolStoppedError(this.name) : poolClosedError(this.name)
+    if (this.isClosed) throw this.#closedError()
   }
+
+  /** A node stops its pools without closing them. */
+  #closedError (): Error { return this.#wasClosed ? poolClosedError(this.name) : poolStoppedError(this.name) }
 }

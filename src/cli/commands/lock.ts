@@ -1,4 +1,6 @@
 import { LeaseLostError, RaftMeshError } from '../../errors.js'
+import { systemClock } from '../../base/async/clock.js'
+import { slowStopMs } from '../../node/service/slow-stop.js'
 import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
@@ -39,12 +41,17 @@ export async function runLock (client: Recipes, parsed: Parsed, context: DataCon
 }
 
 /** Waits for the release of a lock or a leadership. Says so if it fails, because this process ends and cannot repeat it. */
-export async function reportRelease (name: string, release: Promise<void>, output: DataContext['output']): Promise<void> {
+export async function reportRelease (
+  name: string, release: Promise<void>, output: DataContext['output'], clock = systemClock
+): Promise<void> {
+  const notice = clock.setTimer(slowStopMs(0), () => { output.err(`waiting for the group to confirm the release of "${name}"`) })
   try {
     await release
   } catch (error) {
     if (!(error instanceof RaftMeshError)) throw error
     output.err(`"${name}" was not released, so others may wait for its ttl: ${error.message}`)
+  } finally {
+    notice.cancel()
   }
 }
 

@@ -495,7 +495,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       random: node.random,
       newId: node.newId,
       work: this.#work,
-      isNodeStopping: node.isStopping,
+      // A node ends its pools, and so their clients, before it stops this service.
+      isNodeStopping: () => this.#isStopAnnounced || node.isStopping(),
       log: node.logger.forComponent(`raft:client:${namespace}`),
       finder: (routing, group) => {
         const keys = (): KeyRing | undefined => resolved.keys ?? this.#hosts.get(namespace)?.options.keys

@@ -4,26 +4,32 @@ import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 /** Maximum number of namespaces that a warning names. */
 const MAX_NAMED = 3
+const WAITS = 'The stop of this node waits for'
 
 /** Returns the time after which a stop with this grace time warns, in ms. */
 export const slowStopMs = (graceMs: number): number => graceMs + 2_000
 
 export function describeSlowClose (isStalled: boolean): string {
   const cause = isStalled ? 'its disk, which does not finish a write' : 'its groups to close, and for its disk to finish the last writes'
-  return `The stop of this node waits for ${cause}. Killing the process loses no acknowledged write`
+  return `${WAITS} ${cause}. Killing the process loses no acknowledged write`
 }
 
-export const SLOW_LEAVE = 'The stop of this node waits for its groups to let it leave. Keep its disk until the stop has ended'
+export const SLOW_LEAVE = `${WAITS} its groups to let it leave. Keep its disk until the stop has ended`
 
 /** Describes a drain whose grace time is over. All its waits have limits. */
 export function describeSlowDrain (work: RunningWork, raft: Pick<Raft, 'joined' | 'namespaces'>): string {
   const leaderless = raft.namespaces().filter(namespace => raft.joined(namespace)?.leader() === undefined)
   const named = `${leaderless.slice(0, MAX_NAMED).join(', ')}${leaderless.length > MAX_NAMED ? ' and others' : ''}`
-  const trouble = leaderless.length === 0 ? '' : `, but there is no leader of ${named}`
+  const trouble = leaderless.length === 0 ? '' : `, and there is no leader of ${named}`
   const { handlers } = work
   const held = work.positions.find(({ isHeld }) => isHeld)
-  const cause = handlers > 0
-    ? `${handlers === 1 ? 'a handler that has' : `${handlers} handlers that have`} not obeyed the signal to end`
-    : `${held === undefined ? 'its groups to confirm its last acknowledgements and releases' : `the release of ${held.label}`}${trouble}`
-  return `The stop of this node waits for ${cause}. It gives up within seconds, and unfinished jobs and locks then end by their ttl`
+  if (handlers > 0) {
+    return `${WAITS} ${handlers === 1 ? 'a handler that has' : `${handlers} handlers that have`} not obeyed the signal to end. ` +
+      'It gives up within seconds. The items and locks of this process then stay until their ttl ends'
+  }
+  if (held === undefined) {
+    return `${WAITS} its groups to confirm its last acknowledgements and releases${trouble}. It gives up within seconds`
+  }
+  return `${WAITS} the program to release ${held.label}${trouble}. It now gives up all locks, so another holder may begin while ` +
+    'that work still runs: obey the signal of the lock, or raise grace'
 }

@@ -91,8 +91,12 @@ export function checkCron (expression: string, timeZone: string): void {
   if (length > MAX_SCHEDULE_LENGTH) {
     throw new TooLargeError(`The schedule has ${length} characters, at most ${MAX_SCHEDULE_LENGTH} are allowed: shorten it`)
   }
-  const notCron = (advice: string, options?: ErrorOptions): InvalidArgumentError =>
-    new InvalidArgumentError(`${quote(expression)} is not a cron expression: ${adviceForZone(expression, isTimeZone) ?? advice}`, options)
+  const notCron = (advice: string, options?: ErrorOptions): InvalidArgumentError => {
+    const ofZone = adviceForZone(expression)
+    // The command line prints the cause too, and the parser calls a zone illegal characters.
+    const kept = ofZone === undefined ? options : undefined
+    return new InvalidArgumentError(`${quote(expression)} is not a cron expression: ${ofZone ?? advice}`, kept)
+  }
   // The parser also accepts a date for a single run. raftmesh has `at` for that.
   if (!/^@\w+$/.test(expression.trim()) && ![5, 6].includes(expression.trim().split(/\s+/, 7).length)) {
     throw notCron('use five fields (minute, hour, day of month, month, day of week), six with seconds in front, or a name such as @daily')

@@ -1,9 +1,11 @@
 import { quote } from '../../base/arguments.js'
 
 /** Names such as `base64`, `isBase64Encoded`, `content-encoding`, `value_b64` or `compressed`. */
-const ENCODING_NAME = /base_?(16|32|58|64|85)|b64|encod|codec|charset|compress|gzip|zipped|encrypt|cipher|^(is_?)?(enc|hex|binary)$/i
+const ENCODING_NAME = /base_?(16|32|58|64|85)|b64|encod|codec|charset|compress|gzip|zipped|encrypt|cipher|hex$|binary|^(is_?)?enc$/i
 /** The JSON text of a value that names an encoding. It marks a field with a vague name, such as `type` or `format`. */
 const ENCODING_VALUE = /^"(base[ _-]?(16|32|58|64|85)[\w-]*|b64|hex|binary|bytes|gzip|deflate|zlib|zstd|brotli|snappy|lz4)"$/i
+/** A JSON text that names an encoding in a nested field, or as the parameter of a media type. */
+const ENCODING_WITHIN = /^[[{].*(encoding"|"(base[ _-]?64|b64|hex|gzip)")|;\s*base64\b/is
 /** The JSON text of a value which says that its entry is not encoded. */
 const NOT_ENCODED = /^(false|null|0|"(|0|false|no|none|identity|plain|raw|text|string|json|ascii|utf-?8)")$/i
 
@@ -15,7 +17,8 @@ const CONSEQUENCES: ReadonlyArray<readonly [name: RegExp, consequence: string]> 
 ]
 
 /** Returns whether a field says how its entry is encoded. `source` is the JSON text of its value. */
-const isAboutEncoding = (name: string, source: string): boolean => ENCODING_NAME.test(name) || ENCODING_VALUE.test(source)
+const isAboutEncoding = (name: string, source: string): boolean =>
+  ENCODING_NAME.test(name) || ENCODING_VALUE.test(source) || ENCODING_WITHIN.test(source)
 
 /** Returns whether a field says that the key or the value of its entry is encoded. */
 export const marksEncoded = (name: string, source: string): boolean => isAboutEncoding(name, source) && !NOT_ENCODED.test(source)

@@ -40,22 +40,26 @@ export function warnOfLongWait (context: RecipeContext, queue: WaitQueue, ticket
 /** Never rejects. */
 async function describeHolder ({ kv }: RecipeContext, { prefix }: WaitQueue, permits: number, signal: AbortSignal): Promise<string> {
   try {
-    const { holder, heldSince } = await waitQueueState(kv, prefix, signal, 0)
+    const { holder, heldSince, waiting } = await waitQueueState(kv, prefix, signal, 0)
     if (holder === undefined) return 'it has no holder any more'
-    const who = holder.by === undefined ? `lease ${holder.lease}` : `${holder.by} with lease ${holder.lease}`
+    const who = holder.by === undefined ? `lease ${holder.lease}` : `lease ${holder.lease}, taken by or through ${holder.by},`
     const since = heldSince === undefined ? '' : ` since ${heldSince}`
-    return permits === 1 ? `${who} holds it${since}` : `the oldest of its ${permits} holders is ${who}${since}`
+    const holds = permits === 1 ? `${who} holds it${since}` : `${who} is the oldest of its ${permits} holders${since}`
+    return `${holds}, and the queue has a length of ${Math.max(0, waiting + 1 - permits)}`
   } catch (error) {
     return `its holder is not known (${messageOf(error)})`
   }
 }
 
 function describeOwn ({ work }: RecipeContext, ticket: Ticket): string {
-  const held = [...new Set(work?.positions.filter(({ isHeld }) => isHeld).map(({ label }) => label))]
+  // Leaderships last on purpose, and a pool has one of its own.
+  const labels = new Set(work?.positions.filter(({ isSection }) => isSection).map(({ label }) => label))
+  const isOwn = labels.delete(ticket.label)
+  const held = isOwn ? [ticket.label, ...labels] : [...labels]
   const list = `${held.slice(0, MAX_NAMED).join(', ')}${held.length > MAX_NAMED ? ` and ${held.length - MAX_NAMED} more` : ''}`
   const own = held.length === 0 ? 'This process holds no lock' : `This process holds ${list}`
-  const advice = held.includes(ticket.label)
-    ? 'So check that this call is not nested in that hold, and that each holder calls release()'
-    : 'Check that all processes take their locks in the same order, and release them'
-  return `${own}. ${advice}. If such a wait is normal, limit it with the option wait`
+  const advice = isOwn
+    ? 'check that this call is not nested in that hold, and that each holder calls release()'
+    : 'check that all processes take their locks in the same order, and release them'
+  return `${own}. If the holder never changes, ${advice}. For a standby, use an election, or give the option wait a long limit`
 }

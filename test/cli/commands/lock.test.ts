@@ -47,6 +47,13 @@ it('says that it could not release the lock', async () => {
   client.fate = what => what === 'revoke' ? 'refused' : 'done'
   const held = await world.run(client.lock('x'))
   const output = { out: () => {}, err: (line: string) => { said.push(line) } }
-  await world.run(reportRelease('x', held.release(), output))
+  await world.run(reportRelease('x', held.release(), output, world.clock))
   expect(said).toEqual(['"x" was not released, so others may wait for its ttl: revoke: there is no leader'])
+})
+
+it.each([1_000, 3_000])('says what it waits for only if a release takes more than two seconds: %d ms', async ms => {
+  const release = new Promise<void>(resolve => { world.clock.setTimer(ms, resolve) })
+  await world.run(reportRelease('x', release, { out: () => {}, err: line => { said.push(line) } }, world.clock))
+  await world.advance(10_000)
+  expect(said).toEqual(ms < 2_000 ? [] : ['waiting for the group to confirm the release of "x"'])
 })

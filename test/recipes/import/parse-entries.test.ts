@@ -176,7 +176,8 @@ describe('advice', () => {
   it.each([
     { base64: true }, { base64: false }, { isBase64Encoded: true }, { b64: 1 }, { encoding: 'base64' }, { encoding: 'utf8' }, { enc: 'x' },
     { 'Content-Encoding': 'br' }, { key_encoding: 'hex' }, { value_base64: 'Mg==' }, { binary: true }, { hex: true }, { compressed: true },
-    { encrypted: true }, { charset: 'latin1' }, { type: 'base64' }, { format: 'HEX' }
+    { encrypted: true }, { charset: 'latin1' }, { type: 'base64' }, { format: 'HEX' }, { value_hex: true }, { isBinaryData: true },
+    { meta: { encoding: 'base64' } }, { type: 'application/octet-stream;base64' }
   ])('never leaves out %j, which says how an entry is encoded', async fields => {
     const entry = { key: 'a', value: base64('one'), ...fields }
     const files = [[entry], [[entry]], [{ rows: [entry] }], [{ ...fields, rows: [] }], [[{ ...entry, flags: 0 }]], [{ kvs: [{ ...kvs[0], ...fields }] }]]
@@ -192,7 +193,7 @@ describe('advice', () => {
     expect(await refusalOf(JSON.stringify([{ ...consul[0], base64: true }]))).toContain('use --format plain')
   })
 
-  it.each([{ owner: 'ann' }, { type: 'user' }, { format: 'a4' }, { currency: 'EUR' }, { hexColor: 'ff0000' }, { reference: 7 }])(
+  it.each([{ owner: 'ann' }, { type: 'user' }, { format: 'a4' }, { currency: 'EUR' }, { hexColor: 'ff0000' }, { reference: 7 }, { meta: { by: 'a' } }])(
     'leaves out the harmless field %j', async fields => {
       using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
       const [name] = Object.keys(fields)

@@ -34,10 +34,10 @@ it('two processes that wait for each other each warn once, and name the holder, 
 
 it('a process that waits for its own lock is told so', async () => {
   const a = process()
-  await world.run(a.lock('x'))
+  await world.run(Promise.all([a.lock('y'), a.lock('x'), a.election('e').campaign('1')]))
   leave(a.lock('x'))
   await world.advance(61_000)
-  expect(warnings).toEqual([expect.stringMatching(/This process holds the lock "x".*nested.*release\(\)/)])
+  expect(warnings).toEqual([expect.stringMatching(/holds the lock "x" of \S+, the lock "y" of \S+\. .*nested.*release\(\)/)])
 })
 
 it('a hundred waiters for a permit read the holders once and warn once, and a later wait warns again', async () => {
@@ -51,7 +51,7 @@ it('a hundred waiters for a permit read the holders once and warn once, and a la
     await world.advance(2_000)
     expect([warnings.length, waiter.sent.get('leaseStatus')]).toEqual([round, round])
   }
-  expect(warnings[0]).toMatch(/the semaphore "s".*oldest of its 2 holders.*This process holds no lock/)
+  expect(warnings[0]).toMatch(/the semaphore "s".*oldest of its 2 holders.*length of 100\. This process holds no lock/)
 })
 
 it('warns without the holder if that cannot be read', async () => {
