@@ -515,6 +515,26 @@ describe('answers', () => {
     await world.settle(leader.handle.close())
   })
 
+  it.each([
+    ['gives a committed write its result, although that waited for its turn', 100, 'done'],
+    ['does not wait long for a state machine that hangs', 60_000, 'UnknownOutcomeError']
+  ])('close %s', async (_, applyMs, expected) => {
+    const world = await World.group(three)
+    const leader = await world.leader()
+    leader.journal.gate = async () => { await new Promise<void>(resolve => { world.clock.setTimer(applyMs / 2, resolve) }) }
+    const outcomes: string[] = []
+    for (const text of ['a', 'b']) {
+      leader.handle.propose([command(text)]).then(() => outcomes.push('done'), (error: Error) => outcomes.push(error.name))
+      await world.pass(15)
+    }
+    expect(outcomes).toEqual([])
+    const closing = leader.handle.close()
+    await world.pass(5_000)
+    expect(outcomes).toEqual([expected, expected])
+    await world.pass(applyMs)
+    await world.settle(closing)
+  })
+
   it('close with handOver leads to a new leader at once', async () => {
     const world = await World.group(three)
     const leader = await world.leader()

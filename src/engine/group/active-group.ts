@@ -1,4 +1,5 @@
 import { raceSignal } from 'race-signal'
+import { untilSettled } from '../../base/async/signals.js'
 import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
 import {
   GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, asError
@@ -842,11 +843,23 @@ export class ActiveGroup {
     await this.#snapshots.installs.stop()
     await this.#host.builder.cancel(this.#snapshots)
     await this.#host.writes.settled(this)
+    // A state machine that hangs must not keep the callers waiting.
+    if (this.#proposals.waiting > 0) await untilSettled(this.#host.clock, this.#init.timings.electionMs, this.#applyCommitted())
     // Once more, because this member has still replied to the leader since the first time.
     if (!this.#ended) this.#sayFarewell()
     this.#end(new UnknownOutcomeError(
       `${this.#init.namespace} was closed on this node before the write was committed: it may still be committed, ` +
       'so read before trying again'))
+  }
+
+  /** Gives the committed writes their results. A leader closes as soon as its own removal is committed, and applying may lag behind. */
+  async #applyCommitted (): Promise<void> {
+    await this.#applies.applySettled()
+    while (this.#proposals.waiting > 0 && this.canApply) {
+      await this.share.turn()
+      this.apply()
+      await this.#applies.applySettled()
+    }
   }
 
   /**
