@@ -63,7 +63,7 @@ export function explainVoters (facts: VoterFacts): string {
   if (emptied !== undefined) return `the data of ${facts.successorOf?.(emptied)} is gone. ${RESTORE_VOTER}`
   if (isLost) {
     const list = `${missing.length} of ${voters.length}: ${missing.map(describe).join(', ')}`
-    if (isResuming) return `a majority is out of reach, so start the missing voters, which are ${list}. ${AFTER_RESTART}`
+    if (isResuming) return `a majority of its voters is out of reach, so start the missing voters, which are ${list}. ${AFTER_RESTART}`
     return `a majority of its voters is out of reach. Missing are ${list}. Start the missing voters. ` +
       `${mayShrinkFurther ? SHRINK : ''}${RECOVER}`
   }
