@@ -82,6 +82,12 @@ export const EDITS: readonly Edit[] = [
     to: '2 of 3: web-[23] .*, web-[23] .*lost-majority',
     reason: 'a restarted node names a page in the place of the ways out that can lose data'
   })),
+  ...['integration/long/membership/outside.test.ts', 'integration/membership/ended-namespaces.test.ts'].map(file => ({
+    file,
+    from: 'import { MemberOperations }',
+    to: 'import { MemberAdmin as MemberOperations }',
+    reason: 'it spies on an internal class, whose administration is a class of its own now'
+  })),
   {
     file: 'integration/cli/terminal.test.ts',
     from: '.groups).toEqual([{ namespace: NS, clusterId: null, setAside: [] }])',
@@ -115,4 +121,6 @@ export const EDITS: readonly Edit[] = [
 ]
 
 /** Today's paths of the sources that have moved since the release, by their old paths. */
-export const MOVED: Readonly<Record<string, string>> = {}
+export const MOVED: Readonly<Record<string, string>> = {
+  'src/node/member/requests/member-operations.ts': 'src/node/member/requests/member-admin.ts'
+}
