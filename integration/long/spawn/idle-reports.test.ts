@@ -37,9 +37,10 @@ it('builds few reports of resting groups, and is current after each round, throu
     }, options)
   })
   vi.spyOn(Reporter.prototype, 'refresh').mockImplementation(async function (this: Reporter) {
-    let hasPaused = false
-    setImmediate(() => { hasPaused = true })
-    const isComplete = await refresh.call(this)
+    const refreshing = refresh.call(this)
+    // A timer cannot tell: the scheduler may resume the period before it fires, and yet after the I/O of this turn.
+    const hasPaused = await Promise.race([refreshing, 'pending']) === 'pending'
+    const isComplete = await refreshing
     rounds.push(built)
     built = 0
     // A period that has used up its time leaves the rest to the next one, and a group may change while a long one pauses.
