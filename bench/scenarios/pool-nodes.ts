@@ -59,6 +59,14 @@ export class PoolNodes implements AsyncDisposable {
     }
   }
 
+  /** Returns the cluster ids of a node's copies. A node that has restarted opens them one after another, and is up meanwhile. */
+  async openCopies (index: number): Promise<Map<string, string | undefined>> {
+    for (const endsAt = performance.now() + STALLED_MS; ; await pause(POLL_MS)) {
+      const ids = await this.processes[index].call('copies', null)
+      if (![...ids.values()].includes(undefined) || performance.now() > endsAt) return ids
+    }
+  }
+
   async [Symbol.asyncDispose] (): Promise<void> {
     await Promise.all(this.processes.map(async node => await node.kill()))
     await rm(this.directory, { recursive: true, force: true })

@@ -188,7 +188,7 @@ class PoolRun {
   /** Compares the groups that the processes have joined with the directory. */
   async #checkCopies (when: string): Promise<void> {
     const { nodes } = this
-    const held = await Promise.all(nodes.running.map(async i => ({ peer: nodes.peer(i), ids: await nodes.processes[i].call('copies', null) })))
+    const held = await Promise.all(nodes.running.map(async i => ({ peer: nodes.peer(i), ids: await nodes.openCopies(i) })))
     for (const { name, clusterId, nodes: wished } of await nodes.first.call('placements', null)) {
       const holders = held.filter(({ ids }) => ids.has(name))
       const groups = new Set([this.#groups.get(name), clusterId, ...holders.map(({ ids }) => ids.get(name))])
