@@ -11,6 +11,8 @@ import type { SimNode } from '../sim-node.js'
 const MAX_PAUSE_MS = 4_000
 /** Longest further round of an election. */
 const ROUND_MS = 3_000
+/** Time from a tick to its run. A cron job that is served again within the limit may have its next tick exactly at the limit. */
+const TICK_TO_RUN_MS = 100
 const DEADLINE_MS = 2_000
 /** Mean time between two steps of a caller. */
 const THINK_MS = 400
@@ -55,8 +57,9 @@ export function runTrial ({ seed, fault, cells, isQuiet = false, isPool = false,
   strike(stage, roles)
   stage.await(`${loops[0].name} ends`, async () => await ended)
   const rounds = stage.term(stage.leader) - term
-  return loops.map(({ name, pauseMs, problems }) => {
-    if (pauseMs > gapMs + MAX_PAUSE_MS + Math.max(0, rounds - 1) * ROUND_MS) problems.add(`paused for ${Math.round(pauseMs)} ms`)
+  return loops.map(({ name, pauseMs, problems }, i) => {
+    const limitMs = gapMs + MAX_PAUSE_MS + Math.max(0, rounds - 1) * ROUND_MS + (cells[i].use === 'cron' ? TICK_TO_RUN_MS : 0)
+    if (pauseMs > limitMs) problems.add(`paused for ${Math.round(pauseMs)} ms`)
     return { cell: name, pauseMs, rounds, problems: [...problems].map(problem => `${name}, seed ${seed}: ${problem}`) }
   })
 }
