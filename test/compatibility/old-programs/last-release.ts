@@ -89,6 +89,12 @@ export const EDITS: readonly Edit[] = [
     reason: 'it spies on an internal class, whose administration is a class of its own now'
   })),
   {
+    file: 'test/support/pool-nodes.ts',
+    from: "'../../src/recipes/shared/waiting.js'",
+    to: JSON.stringify(`${root}dist/src/base/failures.js`),
+    reason: 'the internal function isTransient has moved to the table of failures'
+  },
+  {
     file: 'integration/cli/terminal.test.ts',
     from: '.groups).toEqual([{ namespace: NS, clusterId: null, setAside: [] }])',
     to: '.groups).toEqual([])',
