@@ -95,6 +95,12 @@ export const EDITS: readonly Edit[] = [
     reason: 'the internal function isTransient has moved to the table of failures'
   },
   {
+    file: 'integration/api/spawn.test.ts',
+    from: 'child.pipe.send(0 as never)',
+    to: "child.pipe.send(0 as never, { lane: '' })",
+    reason: 'it writes to the internal pipe, whose messages have lanes now'
+  },
+  {
     file: 'integration/cli/terminal.test.ts',
     from: '.groups).toEqual([{ namespace: NS, clusterId: null, setAside: [] }])',
     to: '.groups).toEqual([])',
