@@ -1,3 +1,4 @@
+import { listFirst } from '../base/list-first.js'
 import { connect } from 'node:net'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { raceSignal } from 'race-signal'
@@ -125,8 +126,7 @@ export class LocalNode implements ReachedNode, CommandPort {
 
 /** Returns the message for a namespace that a node does not host, with the names of those that it does. */
 export function notHosted (node: string, namespace: string, namespaces: readonly string[]): string {
-  const more = namespaces.length > MAX_NAMED ? ` and ${namespaces.length - MAX_NAMED} more` : ''
-  const others = namespaces.length === 0 ? 'It has joined no namespace yet' : `It hosts ${namespaces.slice(0, MAX_NAMED).join(', ')}${more}`
+  const others = namespaces.length === 0 ? 'It has joined no namespace yet' : `It hosts ${listFirst(namespaces, MAX_NAMED)}`
   return `${node} does not host ${namespace}. ${others}`
 }
 

@@ -1,3 +1,4 @@
+import { listFirst } from '../base/list-first.js'
 import { isToken } from '../access/policy.js'
 import { isServingState } from '../api/serving-states.js'
 import { internalsOf } from '../node/service/internals-of.js'
@@ -97,8 +98,7 @@ export class ServedNamespaces {
     const left = [...new Set(raft.namespaces().filter(isLeft).map(nameOf))]
     if (left.length === 0) return
     this.#hasWarned = true
-    const more = left.length > MAX_NAMED ? ` and ${left.length - MAX_NAMED} more` : ''
-    internalsOf(raft).warn(`The dashboard and the HTTP API leave out ${left.slice(0, MAX_NAMED).join(', ')}${more}, because callers over ` +
+    internalsOf(raft).warn(`The dashboard and the HTTP API leave out ${listFirst(left, MAX_NAMED)}, because callers over ` +
       'HTTP would not need the encryptionKey. To serve them, give serveHttp() or gateway() a secret, and name them in the option ' +
       'namespaces, or pools in the option pools', 'dashboard')
   }

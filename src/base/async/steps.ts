@@ -28,8 +28,8 @@ const FEW_ITEMS = 16
 export const mayPauseAt = (index: number): boolean => index > 0 && index % FEW_ITEMS === 0
 
 /**
- * So many messages that arrive together begin together. They are mostly the calls of one turn, such as a push and an acknowledgement,
- * and a pause between them would cost a second log entry.
+ * Maximum number of messages in a frame that begin without a pause between them. They are mostly the calls of one turn, such as a push
+ * and an acknowledgement, and a pause would cost a second log entry.
  */
 export const FEW_MESSAGES = 4
 

@@ -1,3 +1,4 @@
+import { listFirst } from '../../base/list-first.js'
 import { messageOf } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
 import { waitQueueState } from './lock-state.js'
@@ -56,8 +57,7 @@ function describeOwn ({ work }: RecipeContext, ticket: Ticket): string {
   const labels = new Set(work?.positions.filter(({ isSection }) => isSection).map(({ label }) => label))
   const isOwn = labels.delete(ticket.label)
   const held = isOwn ? [ticket.label, ...labels] : [...labels]
-  const list = `${held.slice(0, MAX_NAMED).join(', ')}${held.length > MAX_NAMED ? ` and ${held.length - MAX_NAMED} more` : ''}`
-  const own = held.length === 0 ? 'This process holds no lock' : `This process holds ${list}`
+  const own = held.length === 0 ? 'This process holds no lock' : `This process holds ${listFirst(held, MAX_NAMED)}`
   const advice = isOwn
     ? 'check that this call is not nested in that hold, and that each holder calls release()'
     : 'check that all processes take their locks in the same order, and release them'

@@ -1,3 +1,4 @@
+import { listFirst } from '../../../base/list-first.js'
 import type { OtherGroup } from '../../../api/api.js'
 
 const MAX_NAMED = 3
@@ -12,6 +13,5 @@ export function splitWarning (namespace: string, clusterId: string, otherGroups:
 }
 
 function peersText (peers: readonly string[]): string {
-  const more = peers.length - MAX_NAMED
-  return `${peers.length === 1 ? 'peer' : 'peers'} ${peers.slice(0, MAX_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+  return `${peers.length === 1 ? 'peer' : 'peers'} ${listFirst(peers, MAX_NAMED)}`
 }
