@@ -163,6 +163,7 @@ export interface RowsPage { readonly rows: KvRow[], readonly more: boolean, read
 
 /**
  * Gets the changes of each call of `apply`, synchronously and on every member alike. It must not throw, because that would stop the group.
+ * The report comes at the end of the call. While a call pauses, reads show changes that are not reported yet.
  */
 export interface KvObserver {
   changed?: (changes: readonly KvChange[]) => void

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { UNLIMITED_SHARE } from '../../../src/base/async/scheduler.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { silentLog } from '../../../src/base/log.js'
 import { NotLeaderError } from '../../../src/errors.js'
@@ -21,12 +22,17 @@ const PEERS = ['a', 'b', 'c'] as const
 type Peer = typeof PEERS[number]
 
 const idOf = (peer: string): string => memberId(peer, '0')
+const putFor = (key: string, ttl: number): KvCommand => ({ type: 'put', key: bytes(key), value: bytes('v'), ttl })
 const TAKE: KvCommand = { type: 'queue-take', queue: 'q', limit: 1, visibility: HOUR }
 
 /** Three members that apply each command at once, to one shared state. `a` leads first. */
 class Group {
   readonly clock = new ManualClock()
-  readonly state = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t', clock: new ManualTimers() })
+  readonly #share = { ...UNLIMITED_SHARE }
+  readonly state = new KvMachine({
+    store: new MemoryOrderedStore(), namespace: '/raft/t', clock: new ManualTimers(), scheduler: { serving: () => this.#share, upkeep: () => UNLIMITED_SHARE }
+  })
+
   readonly members = new Map<string, ClockKeeper>()
   /** By how much the time of day of each member is wrong. */
   readonly skew = { a: 0, b: 0, c: 0 }
@@ -105,7 +111,21 @@ class Group {
 
   async write (command: KvCommand): Promise<void> { await this.#apply(this.member(this.#leader as Peer).stamp(PendingWrite.of(encodeKvCommand(command)))) }
 
-  async set (key: string, ttl: number): Promise<void> { await this.write({ type: 'put', key: bytes(key), value: bytes('v'), ttl }) }
+  async set (key: string, ttl: number): Promise<void> { await this.write(putFor(key, ttl)) }
+
+  /** Calls `look` when `command` has taken effect, and the machine waits for its turn before the next entry of the same `apply`. */
+  async whileApplying<T> (command: KvCommand, look: () => T): Promise<Awaited<T>> {
+    let resume = (): void => {}
+    Object.assign(this.#share, { isOver: true, turn: async () => { await new Promise<void>(resolve => { resume = resolve }) } })
+    const commands = [this.member(this.#leader as Peer).stamp(PendingWrite.of(encodeKvCommand(command))), encodeKvCommand(TAKE)]
+    const applying = this.state.apply(commands.map(one => entry(++this.index, one)))
+    expect(this.state.appliedIndex).toBe(this.index - 1)
+    const seen = await look()
+    Object.assign(this.#share, UNLIMITED_SHARE)
+    resume()
+    await applying
+    return seen
+  }
 
   /** Pushes an item for the date that is `ms` from now by a right clock. */
   async pushAt (ms: number): Promise<void> {
@@ -275,6 +295,41 @@ describe('the keeper of the replicated clock', () => {
     await group.state.apply([{ ...entry(++group.index, stamped), time: 0 }])
     await group.elect('c')
     await group.expectLifetime('k', 1_000)
+  })
+
+  it('is not early after a leader that took a reading from the middle of an apply', async () => {
+    const group = await Group.open()
+    await group.set('first', HOUR)
+    await group.clock.advance(100)
+    await group.set('second', HOUR)
+    await group.clock.advance(900)
+    const { reading } = await group.whileApplying(putFor('k', 1_000), () => group.member('b').clocks)
+    group.member('c').offer(reading)
+    await group.elect('c')
+    await group.expectLifetime('k', 1_000)
+  })
+
+  it('takes no time from before a leader that was behind, in the middle of an apply', async () => {
+    const group = await Group.open()
+    await group.set('first', HOUR)
+    await group.clock.advance(900)
+    const before = group.member('b').time()
+    group.crash('c')
+    group.cutOff.add('c')
+    group.start('c')
+    await group.elect('c')
+    expect(await group.whileApplying(putFor('k', 1_000), () => group.member('b').time())).toBe(before - 900)
+  })
+
+  it('loses no time by a reading in the middle of an apply', async () => {
+    const group = await Group.open()
+    await group.set('first', HOUR)
+    await group.clock.advance(900)
+    await group.whileApplying(putFor('k', 1_000), async () => {
+      for (const member of group.members.values()) member.time()
+      await group.clock.advance(300)
+    })
+    expect(PEERS.map(peer => group.member(peer).time())).toEqual([1_200, 1_200, 1_200])
   })
 
   it('stamps nothing after a step-down, and is not early when it leads again', async () => {
