@@ -88,6 +88,19 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     await again.stop()
     await waiting
   })
+
+  it('does not blame the program for a lock whose release the group has not confirmed', async () => {
+    await using nodes = await Nodes.create()
+    const lines: string[] = []
+    const [a, b] = [await nodes.add(kind, 'a', { logger: keepingWarnings(lines) }), await nodes.add(kind, 'b')]
+    const [shop] = await Promise.all([a, b].map(async node => await node.join(SHOP, expecting(2))))
+    const lock = await shop.lock('l', { ttl: 60_000 })
+    await b.stop()
+    const releasing = messageOf(async () => { await lock.release() })
+    await a.shutdown({ grace: 0 })
+    await releasing
+    expect(lines.filter(line => line.includes('The stop of this node'))).toEqual([expect.stringContaining('to confirm its last acknowledgements and releases')])
+  })
 })
 
 it('the command line names the refusal of a wrong port', { timeout: 120_000 }, async () => {

@@ -1,4 +1,4 @@
-import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../errors.js'
+import { LeaseLostError, LeaseNotFoundError, messageOf, RaftMeshError } from '../errors.js'
 import { checkOptions, checkSignal } from '../base/arguments.js'
 import { afterTries } from '../base/async/backoff.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
@@ -163,7 +163,8 @@ export class HeldLease implements GrantedLease {
   }
 
   readonly #onClosed = (): void => {
-    this.#lose(`The handle of ${this.context.namespace} is closed, so lease ${this.id} is not kept alive any more`)
+    const { namespace, signal } = this.context
+    this.#lose(`The handle of ${namespace} is closed, so lease ${this.id} is not kept alive any more (${messageOf(signal.reason)})`)
   }
 
   #watch (): void {

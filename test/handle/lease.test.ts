@@ -169,8 +169,9 @@ describe('a held lease', () => {
   it('is not kept alive after its handle is closed', async () => {
     const leases = new Leases()
     const lease = await leases.hold(3_000)
-    leases.closing.abort(new ClosedError('closed'))
+    leases.closing.abort(new ClosedError('its node stops'))
     expect(lease.signal.reason).toBeInstanceOf(LeaseLostError)
+    expect(lease.signal.reason.message).toContain('its node stops')
     expect(leases.clock.pending).toBe(0)
     await leases.clock.advance(10_000)
     expect(leases.sent).toEqual([])

@@ -22,7 +22,7 @@ export function describeSlowDrain (work: RunningWork, raft: Pick<Raft, 'joined' 
   const named = `${leaderless.slice(0, MAX_NAMED).join(', ')}${leaderless.length > MAX_NAMED ? ' and others' : ''}`
   const trouble = leaderless.length === 0 ? '' : `, and there is no leader of ${named}`
   const { handlers } = work
-  const held = work.positions.find(({ isHeld }) => isHeld)
+  const held = work.positions.find(({ isHeld, isLeaving }) => isHeld && !isLeaving)
   if (handlers > 0) {
     return `${WAITS} ${handlers === 1 ? 'a handler that has' : `${handlers} handlers that have`} not obeyed the signal to end. ` +
       'It gives up within seconds. The items and locks of this process then stay until their ttl ends'

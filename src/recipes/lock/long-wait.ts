@@ -54,7 +54,7 @@ async function describeHolder ({ kv }: RecipeContext, { prefix }: WaitQueue, per
 
 function describeOwn ({ work }: RecipeContext, ticket: Ticket): string {
   // Leaderships last on purpose, and a pool has one of its own.
-  const labels = new Set(work?.positions.filter(({ isSection }) => isSection).map(({ label }) => label))
+  const labels = new Set(work?.positions.filter(({ isSection, isLeaving }) => isSection && !isLeaving).map(({ label }) => label))
   const isOwn = labels.delete(ticket.label)
   const held = isOwn ? [ticket.label, ...labels] : [...labels]
   const own = held.length === 0 ? 'This process holds no lock' : `This process holds ${listFirst(held, MAX_NAMED)}`

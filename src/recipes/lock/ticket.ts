@@ -54,8 +54,10 @@ export class Ticket implements HeldPosition {
     context.work?.add(this)
   }
 
+  get isLeaving (): boolean { return this.#leaving !== undefined }
+
   /** A release whose response is still on its way has not ended the ticket yet. */
-  get isOver (): boolean { return this.#leaving === undefined && this.lease.remaining() <= 0 }
+  get isOver (): boolean { return !this.isLeaving && this.lease.remaining() <= 0 }
 
   get label (): string { return `${asClause(this.what)} of ${this.context.namespace ?? 'its namespace'}` }
 

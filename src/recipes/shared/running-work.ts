@@ -8,6 +8,8 @@ export interface HeldPosition {
   readonly isSection: boolean
   /** Whether it is a candidacy or a leadership, which lasts until something ends it. */
   readonly isRole: boolean
+  /** Whether the program has released it, and the group has not confirmed that yet. */
+  readonly isLeaving: boolean
   readonly isOver: boolean
   /** Names it and its namespace within a sentence, such as `the lock "backup" of /raft/shop`. */
   readonly label: string
