@@ -1,8 +1,10 @@
 import { latencyOf, startBystander } from '../../../../integration/support/overload/bystander.js'
 import { flood } from '../../../../integration/support/overload/flood.js'
 import { WHOLE_TURN_WORK } from '../../../../src/handle/backlog.js'
+import { Random } from '../../random.js'
 import { planOf } from '../everyday/setting.js'
 import { Violation } from '../oracle.js'
+import { drawStepCosts } from '../step-costs.js'
 import { Thread } from '../thread.js'
 import { World } from '../world.js'
 import { brokenPromises } from './flood-promise.js'
@@ -37,7 +39,10 @@ export class FloodWorld extends World {
   constructor (seed: number, private readonly floodPlan: FloodPlan, options: RunOptions = {}) {
     const { source, syncMs, networkMs } = floodPlan
     const plan = planOf({ nodes: MEMBERS, namespaces: source === 'other namespace' ? 2 : 1 })
-    super(seed, { ...options, plan: { ...plan, clients: CLIENTS, tight: false, disk: { ...plan.disk, syncMs }, network: { ...plan.network, meanMs: networkMs } } })
+    const costs = drawStepCosts(new Random(seed))
+    // Steps pause at random, but take no time of their own, which the known capacity would not include.
+    const stepCosts = costs && { ...costs, ms: 0 }
+    super(seed, { ...options, plan: { ...plan, clients: CLIENTS, tight: false, stepCosts, disk: { ...plan.disk, syncMs }, network: { ...plan.network, meanMs: networkMs } } })
   }
 
   override failed (node: SimNode, error: Error): void { this.fail('a group goes on under a flood', `${node.name}: ${error.stack ?? error.message}`) }
