@@ -162,8 +162,8 @@ export interface RowsOptions extends KeySpan {
 export interface RowsPage { readonly rows: KvRow[], readonly more: boolean, readonly revision: number }
 
 /**
- * Gets the changes of each call of `apply`, synchronously and on every member alike. It must not throw, because that would stop the group.
- * The report comes at the end of the call. While a call pauses, reads show changes that are not reported yet.
+ * Gets every change in order, synchronously, whenever `apply` pauses or ends. So no read shows a change that it does not know. It must not
+ * throw, because that would stop the group.
  */
 export interface KvObserver {
   changed?: (changes: readonly KvChange[]) => void

@@ -132,6 +132,13 @@ export const storage = [
       caughtBy: 'test/machine/members.test.ts'
     },
     {
+      name: 'pause-before-report',
+      bug: 'Reads show the changes of an apply that pauses before they are reported, so the clock counts some time twice',
+      find: 'this.#reportChanges(run)\nif (wait === YIELD)',
+      replace: 'if (wait === YIELD)',
+      caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
+    },
+    {
       name: 'result-depends-on-a-pause',
       bug: 'A large command keeps only the rows that it has written before a pause, so members that pause elsewhere differ',
       find: 'if (advanceSteps(this.#staged.rest, share).done !== true) return false',

@@ -110,15 +110,6 @@ export const recipes = [
       caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
     }
   ]),
-  ...inFile('src/kv-service/leader/member-clock.ts', [
-    {
-      name: 'clock-counts-twice',
-      bug: 'While an apply pauses, a member adds the time since the last stored time to the new one',
-      find: 'if (row !== undefined) this.applied(row)',
-      replace: '',
-      caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
-    }
-  ]),
   ...inFile('src/kv-service/leader/date-keeper.ts', [
     {
       name: 'date-by-leader-alone',

@@ -134,7 +134,7 @@ describe('a membership that ends', () => {
 })
 
 describe('a member whose namespace has used its time', () => {
-  function busy (rows = async (): Promise<unknown> => ({ rows: [] })): { queries: MemberQueries, steps: Array<() => void>, member: { group?: object } } {
+  function busy (rows = async (): Promise<unknown> => ({ rows: [] }), age = (): number => 0): { queries: MemberQueries, steps: Array<() => void>, member: { group?: object } } {
     const steps: Array<() => void> = []
     const member = { namespace: '/raft/t', group: {} }
     const state = { revision: 1, absorbedRevision: 0, rowNow: () => undefined, leaseOwner: () => undefined, rows }
@@ -142,7 +142,7 @@ describe('a member whose namespace has used its time', () => {
       member,
       share: { isOver: true, run: (step: () => void) => steps.push(step), turn: () => new Promise<void>(resolve => steps.push(resolve)) },
       node: { clock: new ManualClock() },
-      kv: { state, readable: async () => ({ kv: state, age: () => 0 }), atLeader: { leases: { keepAlive: async () => [{ ttl: 500 }] } } },
+      kv: { state, readable: async () => ({ kv: state, age }), atLeader: { leases: { keepAlive: async () => [{ ttl: 500 }] } } },
       access: { holdsAll: () => true, isReserved: () => false },
       workers: { serves: () => {}, kept: () => {} },
       callLeader: async ({ here }: LeaderCall<unknown>) => await here(member.group as GroupHandle, 1_000)
@@ -158,6 +158,22 @@ describe('a member whose namespace has used its time', () => {
     expect(steps).toHaveLength(1)
     steps[0]()
     expect(await reading).toMatchObject({ revision: 1 })
+  })
+
+  it.each([
+    { type: 'rows', span: { from: key }, limit: 10, keysOnly: false, reverse: false },
+    { type: 'rowsOf', keys: Array.from({ length: 100 }, () => key) }
+  ] as const)('gives $type the age from before its first row, because later writes may be missing', async query => {
+    let age = 60_000
+    const { queries, steps } = busy(undefined, () => age)
+    const reading = queries.ask({ ...query, ...fresh }, LIMITS)
+    await setImmediate()
+    age = 0
+    for (const step of steps) {
+      step()
+      await setImmediate()
+    }
+    expect(await reading).toMatchObject({ age: 60_000 })
   })
 
   it('refuses a read if the group has closed during its wait', async () => {

@@ -4,7 +4,7 @@ import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { messageOf, NotLeaderError } from '../../errors.js'
 import { encodeKvCommand, isPlainWrite, MAX_TIME } from '../../machine/index.js'
 import { needsTime } from '../../machine/kv/definitions/kv-command.js'
-import { NOW_KEY, TIMES } from '../../machine/kv/rules/clock.js'
+import { decodeClock, NOW_KEY, TIMES } from '../../machine/kv/rules/clock.js'
 import { peerOf } from '../../wire/index.js'
 import { DateKeeper } from './date-keeper.js'
 import { DueShares } from './due-shares.js'
@@ -29,7 +29,7 @@ export interface MemberClocks { readonly wall: number, readonly reading?: ClockR
 
 export interface ClockKeeperInit {
   readonly group: TimedGroup
-  readonly state: Pick<KvState, 'observe' | 'revision' | 'rowNow' | 'rows'>
+  readonly state: Pick<KvState, 'observe' | 'rowNow' | 'rows'>
   readonly clock: Clock
   readonly log: Log
   /** Tells a peer this member's clocks, and resolves with its own. */
@@ -60,7 +60,7 @@ export class ClockKeeper {
     this.#stopObserving = init.state.observe({
       changed: changes => { this.#changed(changes) },
       replaced: () => {
-        this.#time.replaced()
+        this.#time.applied()
         this.#compareSoon()
         this.#leading?.times.kick()
         this.#leading?.dates.kick()
@@ -138,10 +138,9 @@ export class ClockKeeper {
     }
   }
 
-  #written (row: KvRow): void {
-    const { key } = row
+  #written ({ key, value }: KvRow): void {
     if (equalBytes(key, NOW_KEY)) {
-      this.#time.applied(row)
+      this.#time.applied(decodeClock(value).term)
       if (this.#mustCompare) this.#compareSoon()
       return
     }

@@ -169,9 +169,7 @@ export class LeaseKeeper {
   }
 
   #outlastsBacklog ({ leases, pendingEnds }: Leadership, id: number): boolean {
-    const { state } = this.init
-    // The two lists differ in the middle of a page of entries. The state has then forgotten the claim of a lease that it has ended.
-    return leases.has(id) && state.leases().has(id) && !pendingEnds.has(id, state.leaseClaim(id))
+    return leases.has(id) && !pendingEnds.has(id, this.init.state.leaseClaim(id))
   }
 
   #check (leadership: Leadership | undefined): asserts leadership is Leadership {

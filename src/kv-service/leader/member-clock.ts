@@ -1,6 +1,6 @@
 import { decodeClock, NOW_KEY } from '../../machine/kv/rules/clock.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { KvRow, KvState } from '../../machine/index.js'
+import type { KvState } from '../../machine/index.js'
 
 /** The time of the replicated clock on some member. It holds while the stored time has the mod revision `revision`. */
 export interface ClockReading { readonly revision: number, readonly now: number }
@@ -22,25 +22,19 @@ export class MemberClock {
   #base: number | undefined
   /** Monotonic time in ms. */
   #since: number
-  /** The estimate takes account of the stored times up to this revision. */
-  #revision: number
   /** The term of the stamps that this member has made from its present estimate. */
   #ownTerm: number | undefined
   /** The best reading that is not used yet. */
   #offered: Anchor & ClockReading | undefined
 
-  constructor (private readonly state: Pick<KvState, 'revision' | 'rowNow'>, private readonly clock: Pick<Clock, 'now'>) {
+  constructor (private readonly state: Pick<KvState, 'rowNow'>, private readonly clock: Pick<Clock, 'now'>) {
     this.#since = clock.now()
-    this.#revision = state.revision
   }
 
   get stored (): number { return decodeClock(this.state.rowNow(NOW_KEY)?.value).now }
 
   /** Returns the time. `term`: the term in which this member leads, if it does. */
   now (term: number | undefined): number {
-    // An `apply` that has paused shows its rows before it reports them.
-    const row = this.state.rowNow(NOW_KEY)
-    if (row !== undefined) this.applied(row)
     // A jump between two stamps would shorten what the first one has scheduled.
     if (this.#offered !== undefined && (term === undefined || term !== this.#ownTerm)) this.#catchUp(this.#offered)
     return this.#timeOf(this.#anchor)
@@ -67,21 +61,10 @@ export class MemberClock {
     if (isBetter) this.#offered = { revision: reading.revision, now: reading.now, at: this.clock.now() }
   }
 
-  /** Call this for each new row of the stored time. */
-  applied ({ modRevision, value }: KvRow): void {
-    if (modRevision <= this.#revision) return
-    this.#revision = modRevision
+  /** Call this when a stamp of `term` was stored, and without a term when a snapshot has replaced the state. */
+  applied (term?: number): void {
     // A leader that started again from its own stamps would lose the time of each commit.
-    if (decodeClock(value).term !== this.#ownTerm) this.#startAgain()
-  }
-
-  /** Call this when a snapshot has replaced the state. */
-  replaced (): void {
-    this.#revision = this.state.revision
-    this.#startAgain()
-  }
-
-  #startAgain (): void {
+    if (term !== undefined && term === this.#ownTerm) return
     this.#base = this.#ownTerm = undefined
     this.#since = this.clock.now()
   }

@@ -101,16 +101,18 @@ export class MemberQueries {
       return { row: kv.rowNow(query.key), revision, age }
     },
     rowsOf: async (query, options, sender) => {
-      const { kv, age } = await this.init.kv.readable(query, options)
+      const readable = await this.init.kv.readable(query, options)
+      const age = readable.age()
       sender?.check()
       const { group } = this.init.member
-      const { rows, revision } = await this.#rowsOf(query.keys, kv)
+      const { rows, revision } = await this.#rowsOf(query.keys, readable.kv)
       this.#checkStillOpen(group)
-      return { rows, refused: [], revision, age: age() }
+      return { rows, refused: [], revision, age }
     },
     rows: async (query, options, sender) => {
       const readable = await this.init.kv.readable(query, options)
-      const { kv, age } = readable
+      const { kv } = readable
+      const age = readable.age()
       sender?.check()
       const { group } = this.init.member
       const { span, keysOnly, reverse } = query
@@ -122,10 +124,10 @@ export class MemberQueries {
         const { appliedIndex: index } = kv
         const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES })
         this.#checkStillOpen(group)
-        if (query.ttls !== true) return { ...page, index, age: age() }
+        if (query.ttls !== true) return { ...page, index, age }
         const rows = await this.#withTtls(page, readable)
         this.#checkStillOpen(group)
-        return { ...page, rows, ttls: true, index, age: age() }
+        return { ...page, rows, ttls: true, index, age }
       }
       return await this.#scanned(sender, limit <= SHORT_PAGE ? read : async () => await this.#longPages.run(read))
     },

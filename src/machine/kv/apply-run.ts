@@ -21,13 +21,13 @@ const WRITE_OVERHEAD = 1024
 export class ApplyRun {
   /** Results of the entries that are complete. */
   readonly results: Uint8Array[] = []
-  readonly changes: KvChange[] = []
   readonly ranges = new LoadedRanges()
   /** The rest of a command that has paused. */
   command: Steps<Uint8Array> | undefined
   open: OpenEntry | undefined
   /** Size of the commands that have run since the last look at the clock. See {@link isLookDue}. */
   #unchecked = 0
+  #unreported: KvChange[] = []
 
   constructor (readonly entries: readonly Entry[]) {}
 
@@ -48,8 +48,15 @@ export class ApplyRun {
   noteChange (change: KvChange | undefined): void {
     const changes = (this.open as OpenEntry).changes ??= []
     if (change === undefined) return
-    this.changes.push(change)
+    this.#unreported.push(change)
     changes.push(change)
+  }
+
+  /** Returns the changes since the last call. */
+  takeChanges (): KvChange[] {
+    const changes = this.#unreported
+    this.#unreported = []
+    return changes
   }
 }
 

@@ -292,14 +292,15 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const run = new ApplyRun(entries)
     const wait = this.#runUntilBlocked(run)
     if (wait === undefined) return this.#finishApply(run)
-    const done = this.#runRest(run, wait).then(() => this.#finishApply(run))
+    const done = this.#runRest(run, wait)
     // This copy is only for waiting. The caller gets the error.
     this.#applying = done.catch(() => {})
     return done
   }
 
-  async #runRest (run: ApplyRun, wait: Wait | undefined): Promise<void> {
+  async #runRest (run: ApplyRun, wait: Wait | undefined): Promise<Uint8Array[]> {
     while (wait !== undefined) {
+      this.#reportChanges(run)
       if (wait === YIELD) await this.#serving.turn()
       else {
         const region = this.#names.missed(wait)
@@ -310,6 +311,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       if (!(this.#failure instanceof DirectoryLostError)) this.#assertUsable()
       wait = this.#runUntilBlocked(run)
     }
+    return await this.#finishApply(run)
   }
 
   /** Returns what the next command must wait for, or undefined if all entries are applied. */
@@ -474,9 +476,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#leases.add(id, lease)
   }
 
-  /** Calls the observers with all changes of one `apply`, and starts a flush if necessary. */
-  #finishApply ({ changes, results }: ApplyRun): Uint8Array[] | Promise<Uint8Array[]> {
-    this.#observers.applied(changes, this.compacted)
+  /** Call it before other code can run, so that no read shows a change that the observers do not know. */
+  #reportChanges (run: ApplyRun): void { this.#observers.applied(run.takeChanges(), this.compacted) }
+
+  /** Reports the last changes of one `apply`, and starts a flush if necessary. */
+  #finishApply (run: ApplyRun): Uint8Array[] | Promise<Uint8Array[]> {
+    const { results } = run
+    this.#reportChanges(run)
     if (this.#history.windowBytes > 0) this.#reportCaches()
     this.#buffer.noteApplied()
     return this.#buffer.mustWait ? this.#waitForRoom(results) : results

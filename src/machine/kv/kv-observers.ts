@@ -1,7 +1,7 @@
 import type { KvChange } from './commands/kv-types.js'
 import type { KvObserver } from '../types.js'
 
-/** The observers of a machine. It collects what happens during an `apply`, and reports all of it at the end. */
+/** The observers of a machine. It collects what happens during an `apply`, until that pauses or ends. */
 export class KvObservers {
   readonly #observers = new Set<KvObserver>()
   /** Leases that were granted and that ended since observers were last called. */
@@ -26,7 +26,7 @@ export class KvObservers {
 
   noteChangedQuota (): void { this.#isQuotaChanged = true }
 
-  /** Reports the changes of one `apply`, and everything that was noted during it. */
+  /** Reports these changes, and everything that was noted since the last report. */
   applied (changes: readonly KvChange[], compacted: number): void {
     const [granted, ended] = [this.#granted, this.#ended]
     if (granted.length > 0 || ended.length > 0) {

@@ -174,7 +174,7 @@ describe('a keep-alive behind a backlog', () => {
     const group = leading()
     const id = group.grant(1_000)
     group.commit(cancel)
-    group.leases.delete(id)
+    group.end(id)
     expect(await ttlNow(group.keeper.keepAlive([id]))).toBe('waits')
   })
 
