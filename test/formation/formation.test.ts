@@ -388,9 +388,9 @@ describe('a formation whose steps wait for their turn', () => {
     const node = mesh.node('A', { ...auto, timeout: 1_000 })
     node.run()
     await mesh.clock.advance(1_500)
-    // The response comes behind these steps, of which each waits for as long as a peer may be silent.
+    // The response comes behind these steps, of which each waits for as long as a peer may be silent. They bring no other peer to wait for.
     node.scheduler.upkeepDelayMs = 6_000
-    for (let i = 0; i < 100; i++) node.formation.handle('J', question).catch(() => {})
+    for (let i = 0; i < 100; i++) node.find('M', i % 2 === 0)
     await mesh.clock.advance(1_000_000, () => node.outcome !== undefined)
     expect(node.outcome).toMatchObject({ kind: 'join', clusterId })
   })
