@@ -41,6 +41,17 @@ export interface Share {
 /** The share of work that has its process for itself, or is too short to pause. */
 export const UNLIMITED_SHARE: Share = { isOver: false, turn: async () => {}, run: step => { step() } }
 
+/** A share whose class can change from one step to the next. It suits work that has only one step waiting at a time. */
+export class SwitchingShare implements Share {
+  constructor (private readonly current: () => Share) {}
+
+  get isOver (): boolean { return this.current().isOver }
+
+  turn (): Promise<void> { return this.current().turn() }
+
+  run (step: () => void): void { this.current().run(step) }
+}
+
 /**
  * Decides which work of a node runs next, so that no round of the event loop is long, and no namespace delays another one.
  * docs/internals/engine.md explains it.

@@ -166,7 +166,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({
       clock: this.#clock,
-      share: this.#serving,
+      serving: this.#serving,
+      upkeep: this.#upkeep,
       budget: options.budgets?.pending,
       applied: () => this.#applied,
       isWithinEntry: () => this.#incomplete !== undefined,

@@ -1,3 +1,4 @@
+import { SwitchingShare } from '../../../base/async/scheduler.js'
 import { runInTurns } from '../../../base/async/steps.js'
 import { Overlay } from '../rows/overlay.js'
 import { FlushPlan } from './flush-plan.js'
@@ -14,7 +15,8 @@ import type { SharedBudget } from '../../../base/memory/shared-budget.js'
 /** The machine whose changes a buffer holds. */
 export interface WriteBufferPorts {
   readonly clock: Pick<Clock, 'setTimer'>
-  readonly share: Share
+  readonly serving: Share
+  readonly upkeep: Share
   /** Limits the changes of all machines of a node together. */
   readonly budget: SharedBudget<{ startWrite: () => void }> | undefined
   readonly applied: () => number
@@ -43,6 +45,10 @@ export class WriteBuffer {
   #timer: Timer | undefined
   #timerMs = 0
   #isHeld = false
+  /** Whether the changes have grown large enough for a write, since the last one has landed. */
+  #isDue = false
+  /** No call depends on a write that is not due. Hundreds of namespaces may begin one together, so it is upkeep until it is due. */
+  readonly #share: Share = new SwitchingShare(() => this.#isDue || this.mustWait ? this.#ports.serving : this.#ports.upkeep)
 
   constructor (ports: WriteBufferPorts, options: FlushOptions) {
     this.#ports = ports
@@ -89,12 +95,13 @@ export class WriteBuffer {
     if (this.#durable === this.#ports.applied()) return
     const changes = this.#landing = this.#takeNewest()
     this.#plan.next()
-    const write = { ...this.#ports.describe(), changes, share: this.#ports.share }
+    const write = { ...this.#ports.describe(), changes, share: this.#share }
     this.#writing = this.#write(write).then(
       () => {
         this.#durable = write.meta.applied
         this.#landing = undefined
         this.#writing = undefined
+        this.#isDue = false
         this.#ports.onLanded(write)
         this.#planWrite()
       },
@@ -139,8 +146,10 @@ export class WriteBuffer {
   }
 
   #planWrite (): void {
-    if (this.#plan.isDue(this.#newest) || this.#newest.bytes >= this.#ports.dueBytes()) this.startWrite()
-    else if (this.#writing === undefined && !this.#isHeld && this.#durable < this.#ports.applied()) this.#scheduleWrite()
+    if (this.#plan.isDue(this.#newest) || this.#newest.bytes >= this.#ports.dueBytes()) {
+      this.#isDue = true
+      this.startWrite()
+    } else if (this.#writing === undefined && !this.#isHeld && this.#durable < this.#ports.applied()) this.#scheduleWrite()
   }
 
   #scheduleWrite (): void {
