@@ -127,6 +127,8 @@ export interface NodeContext {
   readonly inquiries: TaskLimit
   /** Limits how many groups this node joins at the same time. */
   readonly joinings: Turns
+  /** Limits how many namespaces the program leaves, destroys or hands over at the same time. */
+  readonly procedures: Turns
   /** Limits how many namespaces seal a page of their records again at the same time. */
   readonly reseals: TaskLimit
   readonly stopWindow: StopWindow

@@ -308,13 +308,17 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return { voter: false, reason: `No leader of ${namespace} has confirmed yet that this node is still a member: it goes on asking` }
   }
 
-  async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }
+  async leave (options?: LeaveOptions): Promise<void> {
+    const limits = checkLeave(options)
+    await this.host.node.procedures.run(async () => { await this.host.leave(limits) }, limits.signal)
+  }
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')
     const { clusterId } = this
     if (this.#isStarting) await this.#whenStarted(options)
-    await this.host.destroy({ timeoutMs: this.host.options.requestMs, signal: options?.signal, clusterId })
+    const limits = { timeoutMs: this.host.options.requestMs, signal: options?.signal, clusterId }
+    await this.host.node.procedures.run(async () => { await this.host.destroy(limits) }, limits.signal)
   }
 
   async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }
@@ -348,7 +352,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     warnOfIgnored(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#isStarting) await this.#whenStarted(options)
-    await this.host.admin.transfer(peer, this.#requestOptions(options))
+    const limits = this.#requestOptions(options)
+    await this.host.node.procedures.run(async () => { await this.host.admin.transfer(peer, limits) }, limits.signal)
   }
 
   policy (): GroupPolicy {

@@ -68,6 +68,10 @@ export interface InnerLimits {
   readonly writes?: WriteMemoryLimits
 }
 
+/** Number of namespaces that are left, destroyed or handed over at a time, and the time after which one no longer counts, in ms. */
+const PROCEDURES = 16
+const PROCEDURE_MS = 1_000
+
 const INNER_LIMITS: InnerLimits = { openings: 32, inquiries: 16, policySpacingMs: 1_000 }
 
 /** The ways from a node to its peers: links for the messages of Raft, and a port for requests. */
@@ -164,6 +168,7 @@ export class AssembledNode {
       forming: new FormingSlots(clock, rendezvous, scheduler),
       inquiries: new TaskLimit(inner.inquiries),
       joinings: new Turns(clock, JOININGS, JOINING_MS),
+      procedures: new Turns(clock, PROCEDURES, PROCEDURE_MS),
       pauses: stops.of(store && new ProcessPauses(clock)),
       reseals: new TaskLimit(RESEALS),
       stopWindow: new StopWindow(clock),
