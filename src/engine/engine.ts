@@ -3,7 +3,6 @@ import { machineVersionOf } from '../base/machine-version.js'
 import { byteString } from '../base/bytes.js'
 import { commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
-import { Fifo } from '../base/async/fifo.js'
 import { Scheduler } from '../base/async/scheduler.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
 import { LongTurn } from './loop/long-turn.js'
@@ -14,6 +13,7 @@ import { Peers } from './loop/peers.js'
 import { SnapshotBuilder } from './snapshots/snapshot-builder.js'
 import { SnapshotSendQueue } from './snapshots/snapshot-send-queue.js'
 import { Ticker } from './loop/ticker.js'
+import { TurnQueue } from './loop/turn-queue.js'
 import { WriteQueue } from './loop/write-queue.js'
 import { silentLog } from '../base/log.js'
 import { UNLIMITED_ROOM } from '../storage/room.js'
@@ -86,7 +86,7 @@ export class Engine implements GroupHost {
   readonly #groups = new Map<string, HostedGroup>()
   /** Cluster ids of the groups that are being opened. */
   readonly #opening = new Set<string>()
-  readonly #groupsWithWork = new Fifo<ActiveGroup>()
+  readonly #groupsWithWork = new TurnQueue<ActiveGroup>()
   #isScheduled = false
   readonly #beforeTurn = new Set<() => void>()
   readonly #longTurn: LongTurn
@@ -220,7 +220,7 @@ export class Engine implements GroupHost {
   requestTurn (group: ActiveGroup): void {
     if (group.turnRequested) return
     group.turnRequested = true
-    this.#groupsWithWork.push(group)
+    this.#groupsWithWork.push(group, this.scheduler.steady.has(group.namespace))
     this.#schedule()
   }
 
@@ -283,9 +283,8 @@ export class Engine implements GroupHost {
     this.#isInTurn = true
     const now = this.clock.now()
     const worked: ActiveGroup[] = []
-    // Only the groups that are queued now. A group that still has work after its share is queued again, behind all others.
-    for (let left = this.#groupsWithWork.length; left > 0; left--) {
-      const group = this.#groupsWithWork.shift() as ActiveGroup
+    // A group that still has work after its share is queued again, for a later turn.
+    for (const group of this.#groupsWithWork.take()) {
       group.turnRequested = false
       group.work(now)
       worked.push(group)

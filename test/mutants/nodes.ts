@@ -2,12 +2,12 @@ import { inFile } from './mutant.js'
 
 /** Bugs that only whole nodes show, with disk, engine, state machine, formation and clients. */
 export const engine = [
-  ...inFile('src/base/async/scheduler.ts', [
+  ...inFile('src/base/async/split-queue.ts', [
     {
       name: 'upkeep-starves',
       bug: 'Upkeep runs only while no call waits, so a flood stops a repair',
-      find: '(this.#serving.length === 0 || this.#servingLead >= 0)',
-      replace: 'this.#serving.length === 0',
+      find: '(this.second.length === 0 || this.#secondLead >= 0)',
+      replace: 'this.second.length === 0',
       caughtBy: 'test/base/async/scheduler.test.ts'
     }
   ]),

@@ -1,3 +1,5 @@
+import { SplitQueue } from './split-queue.js'
+import { SteadyUse } from './steady-use.js'
 import { StepQueue } from './step-queue.js'
 import type { Clock } from './clock.js'
 
@@ -60,17 +62,18 @@ export class SwitchingShare implements Share {
  * the I/O of the event loop. While no step waits, work runs where it arises, and costs only a look at the clock.
  */
 export class Scheduler {
+  readonly steady: SteadyUse
   readonly #clock: SchedulerClock
-  readonly #serving = new StepQueue()
-  readonly #upkeep = new StepQueue()
+  readonly #upkeep = new StepQueue(MAX_CHARGE_MS)
+  readonly #steadyServing = new StepQueue(MAX_CHARGE_MS)
+  readonly #otherServing = new StepQueue(MAX_CHARGE_MS)
+  readonly #steps = new SplitQueue(this.#upkeep, new SplitQueue(this.#steadyServing, this.#otherServing, 1), SERVING_PER_UPKEEP)
   #controls: Array<() => void> = []
   /** The end of the time for the present phase. Undefined until some work of this round of the event loop asks. */
   #endsAt: number | undefined
   #isScheduled = false
   #isStepping = false
-  #running: { readonly queue: StepQueue, readonly namespace: string, readonly endsAt: number } | undefined
-  /** The time by which serving is ahead of its part, in ms. Upkeep is next unless it is negative. */
-  #servingLead = 0
+  #running: { readonly isUpkeep: boolean, readonly namespace: string, readonly endsAt: number } | undefined
   #upkeepWaitedMs = 0
   #promoted: string | undefined
   /** When the last round ended, if it has left steps. */
@@ -80,10 +83,11 @@ export class Scheduler {
   /** `isInApplication`: a program's own work shares the event loop. */
   constructor (clock: SchedulerClock, { isInApplication = false } = {}) {
     this.#clock = clock
+    this.steady = new SteadyUse(clock)
     this.#isInApplication = isInApplication
   }
 
-  /** For calls, applying, and all that they wait for. */
+  /** For calls, applying, and all that they wait for. Work for all namespaces has a name without a leading slash, and counts as steady. */
   serving (namespace: string): Share { return new QueuedShare(this, false, namespace) }
 
   /** For foundings, openings, snapshots, scrubs, backups and the like, whoever has asked for them. */
@@ -114,22 +118,29 @@ export class Scheduler {
   /** For the shares. See {@link Share.isOver}. */
   isOver (isUpkeep: boolean, namespace: string): boolean {
     const running = this.#running
-    const isOwnStep = running?.namespace === namespace && running.queue === this.#queueOf(isUpkeep, namespace)
+    const isOwnStep = running?.namespace === namespace && running.isUpkeep === this.#countsAsUpkeep(isUpkeep, namespace)
     if (isOwnStep && this.#clock.now() < running.endsAt) return false
     return this.#hasSteps || this.isRoundOver
   }
 
   /** For the shares. See {@link Share.run}. */
-  add (isUpkeep: boolean, namespace: string, run: () => void): void {
-    this.#queueOf(isUpkeep, namespace).push({ namespace, run, queuedAt: this.#clock.now() })
+  add (isUpkeepShare: boolean, namespace: string, run: () => void): void {
+    const isUpkeep = this.#countsAsUpkeep(isUpkeepShare, namespace)
+    const queue = isUpkeep ? this.#upkeep : this.#servingQueueOf(namespace)
+    queue.push({ namespace, isUpkeep, run, queuedAt: this.#clock.now() })
     if (!this.#isStepping) this.#schedule()
   }
 
-  #queueOf (isUpkeep: boolean, namespace: string): StepQueue {
-    return isUpkeep && namespace !== this.#promoted ? this.#upkeep : this.#serving
+  #countsAsUpkeep (isUpkeep: boolean, namespace: string): boolean { return isUpkeep && namespace !== this.#promoted }
+
+  /** A namespace changes its queue only while none of its steps waits, so that they keep their order. */
+  #servingQueueOf (namespace: string): StepQueue {
+    if (this.#otherServing.has(namespace)) return this.#otherServing
+    const isSteady = this.#steadyServing.has(namespace) || this.steady.has(namespace) || !namespace.startsWith('/')
+    return isSteady ? this.#steadyServing : this.#otherServing
   }
 
-  get #hasSteps (): boolean { return this.#serving.length + this.#upkeep.length > 0 }
+  get #hasSteps (): boolean { return this.#steps.length > 0 }
 
   #schedule (): void {
     if (this.#isScheduled) return
@@ -160,12 +171,10 @@ export class Scheduler {
       let reactedAt = now
       const endsAt = this.#endsAt = now + this.#roundMs(now)
       while (this.#hasSteps && now < endsAt) {
-        const isUpkeep = this.#upkeep.length > 0 && (this.#serving.length === 0 || this.#servingLead >= 0)
-        const queue = isUpkeep ? this.#upkeep : this.#serving
-        const { namespace, run, queuedAt } = queue.shift()
+        const { namespace, isUpkeep, run, queuedAt } = this.#steps.shift()
         const began = now
         if (isUpkeep) this.#upkeepWaitedMs = began - queuedAt
-        this.#running = { queue, namespace, endsAt: began + STEP_MS }
+        this.#running = { isUpkeep, namespace, endsAt: began + STEP_MS }
         try {
           run()
           await undefined
@@ -176,7 +185,7 @@ export class Scheduler {
             reactedAt = now = this.#clock.now()
           }
         } finally {
-          this.#charge(queue, now - began)
+          this.#steps.charge(now - began)
         }
       }
     } finally {
@@ -189,13 +198,6 @@ export class Scheduler {
 
   #roundMs (now: number): number {
     return Math.max(ROUND_MS, Math.min(BUSY_ROUND.maxMs, (now - (this.#leftAt ?? now)) * BUSY_ROUND.part))
-  }
-
-  /** Neither class earns credit while it has no steps. */
-  #charge (queue: StepQueue, ms: number): void {
-    queue.charge(Math.min(ms, MAX_CHARGE_MS))
-    if (queue === this.#upkeep) this.#servingLead = Math.max(this.#servingLead, 0) - SERVING_PER_UPKEEP * ms
-    else this.#servingLead = Math.min(this.#servingLead + ms, this.#upkeep.length > 0 ? Infinity : 0)
   }
 
   /** Resolves when no promise reaction is left to run. */

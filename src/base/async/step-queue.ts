@@ -3,8 +3,16 @@ import { Fifo } from './fifo.js'
 
 export interface Step {
   readonly namespace: string
+  readonly isUpkeep: boolean
   readonly run: () => void
   readonly queuedAt: number
+}
+
+export interface WaitingSteps {
+  readonly length: number
+  /** Takes the next step, of which there must be one. Call {@link charge} when it has run. */
+  shift: () => Step
+  charge: (ms: number) => void
 }
 
 interface Line {
@@ -15,10 +23,10 @@ interface Line {
 }
 
 /**
- * The waiting steps of one class. The next one is the oldest of the namespace that has used the least time. A namespace that comes anew
+ * Steps that wait. The next one is the oldest of the namespace that has used the least time. A namespace that comes anew
  * begins level with that one, so idleness earns no credit. This is start-time fair queueing.
  */
-export class StepQueue {
+export class StepQueue implements WaitingSteps {
   readonly #lines = new Map<string, Line>()
   /** The next line is the last one. A line without steps stays until it is the next one, so that a pause forgives no time. */
   readonly #order: Line[] = []
@@ -27,7 +35,13 @@ export class StepQueue {
   #level = 0
   #length = 0
 
+  /** `maxChargeMs`: a longer step counts as this long. */
+  constructor (private readonly maxChargeMs: number) {}
+
   get length (): number { return this.#length }
+
+  /** Returns whether a step of this namespace waits. */
+  has (namespace: string): boolean { return (this.#lines.get(namespace)?.steps.length ?? 0) > 0 }
 
   push (step: Step): void {
     const { namespace } = step
@@ -41,7 +55,6 @@ export class StepQueue {
     this.#length++
   }
 
-  /** Takes the next step, of which there must be one. Call {@link charge} when it has run. */
   shift (): Step {
     for (;;) {
       const line = this.#order.pop() as Line
@@ -60,7 +73,7 @@ export class StepQueue {
   charge (ms: number): void {
     const line = this.#running as Line
     this.#running = undefined
-    line.used += ms
+    line.used += Math.min(ms, this.maxChargeMs)
     this.#insert(line)
     if (this.#length > 0) return
     this.#lines.clear()

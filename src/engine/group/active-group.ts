@@ -207,6 +207,7 @@ export class ActiveGroup {
     this.#updateTicking()
   }
 
+  get namespace (): string { return this.#init.namespace }
   /** The group has failed or was closed. It processes and sends nothing any more. */
   get ended (): boolean { return this.#ended }
   get failure (): Error | undefined { return this.#failure }

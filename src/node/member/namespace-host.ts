@@ -230,7 +230,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   get movesVote (): boolean { return this.group !== undefined && mayMoveVote(this, this.group) }
   get #upkeep (): Share { return this.node.scheduler.upkeep(this.namespace) }
 
-  noteUse (): void { this.node.active.noteUse(this.namespace, this.kv) }
+  noteUse (): void {
+    this.node.active.noteUse(this.namespace, this.kv)
+    this.node.scheduler.steady.note(this.namespace)
+  }
 
   /** Resolves when the next step of opening or closing may run. */
   #nextStep (): Promise<void> | undefined {

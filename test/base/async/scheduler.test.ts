@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
 import { ROUND_MS, Scheduler, STEP_MS } from '../../../src/base/async/scheduler.js'
+import { PERIOD_MS } from '../../../src/base/async/steady-use.js'
 import type { Share } from '../../../src/base/async/scheduler.js'
 
 /** A scheduler on the real event loop, whose time passes only by the work of the test. */
@@ -123,6 +124,57 @@ describe('Scheduler', () => {
     const waited = node.time - since
     await Promise.all(floods)
     expect(waited).toBeLessThanOrEqual(8 * (2 * ROUND_MS + STEP_MS))
+  })
+
+  /** Returns the time that ten steps of a namespace take one after the other, beside 300 others that each get 5 ms of work at once. */
+  async function besideCrowd (name: string, uses: number): Promise<number> {
+    const node = new Node()
+    const { scheduler } = node
+    for (let use = 0; use < uses; use++, node.time += 1_000) scheduler.steady.note(name)
+    const since = node.time
+    for (let n = 0; n < 300; n++) scheduler.serving(`/${n}`).run(() => { node.work('crowd', 5) })
+    for (let hop = 0; hop < 10; hop++) {
+      await scheduler.serving(name).turn()
+      node.work(name, 0.25)
+      await new Promise(resolve => { setImmediate(resolve) })
+    }
+    return node.time - since
+  }
+
+  it('lets a steady namespace, and work for all namespaces, pass a crowd', async () => {
+    expect(await besideCrowd('/steady', 3)).toBeLessThan(150)
+    expect(await besideCrowd('streams', 0)).toBeLessThan(150)
+    expect(await besideCrowd('/new', 1)).toBeGreaterThan(1_500)
+  })
+
+  it('gives the other namespaces half of the time, however much the steady ones have to do', async () => {
+    const node = new Node()
+    const steady = Array.from({ length: 8 }, (_, i) => `/steady ${i}`)
+    for (; node.time < 3_000; node.time += 1_000) for (const name of steady) node.scheduler.steady.note(name)
+    await Promise.all([...steady, '/new'].map(async name => { await node.flood(name, node.scheduler.serving(name), 3_800) }))
+    expect(Math.abs(node.used['/new'] - 400)).toBeLessThan(15)
+  })
+
+  it('keeps the order of the steps of a namespace that becomes steady, and of one that ceases to be', async () => {
+    const node = new Node()
+    const { scheduler } = node
+    const share = scheduler.serving('/a')
+    for (const change of [() => { for (let use = 0; use < 3; use++, node.time += 1_000) scheduler.steady.note('/a') }, () => {
+      node.time += 2 * PERIOD_MS
+      scheduler.steady.note('/b')
+    }]) {
+      const order: number[] = []
+      const was = scheduler.steady.has('/a')
+      for (let n = 0; n < 6; n++) {
+        if (n === 3) change()
+        share.run(() => {
+          node.work('a', 1)
+          order.push(n)
+        })
+      }
+      await share.turn()
+      expect([order, scheduler.steady.has('/a')]).toEqual([[0, 1, 2, 3, 4, 5], !was])
+    }
   })
 
   it('gives no credit for idleness', async () => {
