@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { TaskLimit } from '../../../src/base/async/task-limit.js'
 import { CLIENT, namespaceOf, times } from './application.js'
 import type { Application, NodeKind } from './application.js'
 import type { BatchOperation, JoinOptions, KeyValue, StateMachine } from '../../../src/index.js'
@@ -44,6 +45,12 @@ async function fill (handle: KeyValue, count: number, more: { lease?: number, tt
   for (let done = 0; done < count; done += PAGE) {
     await handle.batch(sets(Math.min(PAGE, count - done), from + done, 256).map(set => ({ ...set, ...more })))
   }
+}
+
+/** Makes `count` long calls, three at a time. All at once would outlast the timeout of a request, also without a bystander. */
+async function inTurns<T> (count: number, call: (n: number) => Promise<T>): Promise<T[]> {
+  const limit = new TaskLimit(3)
+  return await Promise.all(times(count, async n => await limit.run(async () => await call(n))))
 }
 
 async function drain (source: AsyncIterable<unknown>): Promise<void> {
@@ -222,7 +229,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
     sizes: [30_000, 300_000],
     prepare: filled,
     event: [first(async ({ handle }, size) => {
-      const deletions = await Promise.all(times(Math.ceil(size / MOST), async () => await handle.deleteRange({ prefix: 'k/', limit: MOST })))
+      const deletions = await inTurns(Math.ceil(size / MOST), async () => await handle.deleteRange({ prefix: 'k/', limit: MOST }))
       await handle.compact(Math.max(...deletions.map(({ revision }) => revision)))
     })]
   },
@@ -232,7 +239,10 @@ export const ROWS: Readonly<Record<string, Row>> = {
     prepare: [one(), first(async ({ handle }, size) => {
       for (let n = 0; n < size; n++) await fill(handle, MOST, { lease: (await handle.lease()).id }, n * MOST)
     })],
-    event: [first(async ({ handle: { leases } }) => await Promise.all((await leases.list()).map(async ({ id }) => { await leases.revoke(id) })))]
+    event: [first(async ({ handle: { leases } }) => {
+      const all = await leases.list()
+      await inTurns(all.length, async n => { await leases.revoke(all[n].id) })
+    })]
   },
   ttls: {
     title: 'N keys are written with a ttl, and expire',
