@@ -139,6 +139,36 @@ describe.each(KINDS)('a node of %s', kind => {
   })
 })
 
+describe('a child with a backlog of upkeep in other namespaces', () => {
+  const BACKLOG = 1_000
+  const backlogOf = (node: AnyNode): Array<Promise<void>> => Array.from({ length: BACKLOG }, async (_, n) => { await node.raft.dropData(`/raft/gone-${n}`) })
+
+  it.each(['isReady', 'safeToStop'] as const)('serves a call that follows %s without a wait for the backlog', async probe => {
+    await using nodes = await Nodes.create()
+    const node = await nodes.add('spawnNode', 'a')
+    const cluster = await node.join(NS, ALONE)
+    await cluster.set('a', '1')
+    const delivered: string[] = []
+    const backlog = backlogOf(node).map(async call => { delivered.push(await call.then(() => 'upkeep')) })
+    const answer = node[probe]()
+    await cluster.get('a', { consistency: 'stale' })
+    expect(delivered.length).toBeLessThan(BACKLOG / 2)
+    await Promise.all([answer, ...backlog])
+  })
+
+  it('judges safeToStop with a join that waits behind the backlog', async () => {
+    await using nodes = await Nodes.create()
+    const node = await nodes.add('spawnNode', 'a')
+    const first = await node.join(NS, ALONE)
+    await first.set('a', '1')
+    await first.close()
+    expect((await node.safeToStop()).ok).toBe(true)
+    const calls = [...backlogOf(node), node.join(NS)]
+    expect(Object.keys((await node.safeToStop()).reasons)).toEqual([NS])
+    await Promise.all(calls)
+  })
+})
+
 it('a mounted gateway says that a frozen child is neither ready, nor safe to stop, nor the leader', async () => {
   await using nodes = await Nodes.create()
   const node = await nodes.add('spawnNode', 'a') as SpawnedNode

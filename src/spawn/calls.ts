@@ -24,7 +24,7 @@ export type Message =
 /** Number of items in a part of a long list. The encoding of one message cannot pause, and takes some microseconds for each item. */
 export const PART_ITEMS = 256
 
-interface RingState { readonly keys: readonly Uint8Array[], readonly current: string }
+interface RingState { readonly keys: ReadonlyArray<readonly [id: string, secret: Uint8Array]>, readonly current: string }
 type Method = (...args: never[]) => unknown
 type Methods<T> = Record<keyof T, Method>
 type Arguments<F extends Method, P = Parameters<F>> = { [I in keyof P]: P[I] | Plain<P[I]> }
@@ -56,7 +56,7 @@ interface Pending extends Route, Pick<CallOptions, 'limitMs'> {
 /** Stands for the reason of a caller's signal, which stays on the caller's side. */
 class Aborted extends Error {}
 
-const stateOf = ({ keys, current }: KeyRing): RingState => ({ keys: keys.map(key => key[SECRET]), current: current.id })
+const stateOf = ({ keys, current }: KeyRing): RingState => ({ keys: keys.map(key => [key.id, key[SECRET]]), current: current.id })
 const packReason: PackOwn = value => value instanceof Aborted ? tagged('reason') : undefined
 
 /**
@@ -174,8 +174,8 @@ export class Calls<Theirs extends Methods<Theirs>> {
     return (kind, payload) => {
       if (kind === 'function') return (...args: unknown[]) => this.#callBack(payload as number, args, lane)
       if (kind === 'ring') {
-        const [id, state] = payload as [number, RingState]
-        return this.#rings.set(id, new KeyRing(state)).get(id)
+        const [id, { keys, current }] = payload as [number, RingState]
+        return this.#rings.set(id, new KeyRing({ keys: keys.map(([, secret]) => secret), current })).get(id)
       }
       const running = new AbortController()
       setMaxListeners(0, running.signal)
@@ -195,10 +195,9 @@ export class Calls<Theirs extends Methods<Theirs>> {
   #followRing (id: number, state: RingState | undefined): void {
     const ring = this.#rings.get(id)
     if (state === undefined || ring === undefined) return void this.#rings.delete(id)
-    const wanted = new KeyRing(state)
-    for (const key of wanted.keys) if (ring.get(key.id) === undefined) ring.add(key[SECRET])
+    for (const [keyId, secret] of state.keys) if (ring.get(keyId) === undefined) ring.add(secret)
     if (ring.current.id !== state.current) ring.use(state.current)
-    for (const key of ring.keys) if (wanted.get(key.id) === undefined) ring.drop(key.id)
+    for (const key of ring.keys) if (!state.keys.some(([keyId]) => keyId === key.id)) ring.drop(key.id)
   }
 
   #serve (id: number, name: string, args: unknown, lane: Lane): void {

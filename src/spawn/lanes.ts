@@ -1,12 +1,14 @@
 import { Fifo } from '../base/async/fifo.js'
 
-/** A namespace, {@link WHOLE_NODE} or {@link AHEAD}. The messages of a lane keep their order, and namespaces take turns. */
+/** A namespace, or one of the constants below. The messages of a lane keep their order, and namespaces take turns. */
 export type Lane = string
 
 /** The lane of messages that pass no earlier message, and that no later message of a namespace passes. */
 export const WHOLE_NODE: Lane = ''
 /** The lane of short messages that depend on no other one, such as the node's report. They pass all others, and none passes them. */
 export const AHEAD: Lane = ' '
+/** The lane of questions about the whole node that a program may ask often. It is like that of a namespace, so it holds up no other one. */
+export const PROBES: Lane = 'probes'
 
 /** The child checks the namespace, so it may be any value here. */
 export function laneOf (namespace: unknown): Lane { return typeof namespace === 'string' && namespace !== AHEAD ? namespace : WHOLE_NODE }

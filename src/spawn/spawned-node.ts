@@ -21,7 +21,7 @@ import { ReadinessRecord } from '../node/service/readiness-record.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
 import { Calls, UNTIL_SILENT } from './calls.js'
 import { notStarted } from './child-command.js'
-import { AHEAD, laneOf, WHOLE_NODE } from './lanes.js'
+import { AHEAD, laneOf, PROBES, WHOLE_NODE } from './lanes.js'
 import { PipedClient } from './piped-client.js'
 import { PipedCluster } from './piped-cluster.js'
 import { HandleState } from './piped-handle.js'
@@ -243,13 +243,16 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       ...whyNotReady({ ...facts, wasReady, expected, refused: this.#refused.names, raft: this, pools: this.#pools })
     ]
     this.#readiness.noteProbe(reasons.length === 0)
-    if (reasons.length === 0 && !wasReady) this.#calls.tell(WHOLE_NODE, 'noteReady')
+    if (reasons.length === 0 && !wasReady) this.#calls.tell(AHEAD, 'noteReady')
     return reasons
   }
 
   async #objectionsToStop (expected: Expected | undefined): Promise<Objection[]> {
     try {
-      return await this.#calls.call('objectionsToStop', [expected], UNTIL_SILENT)
+      // The child must know each earlier join, because its group may need this node.
+      const joining = [...this.#joining.values()].map(({ namespace }) => ({ ...UNTIL_SILENT, lane: laneOf(namespace) }))
+      await Promise.all(joining.map(async route => { await this.#calls.call('echo', [], route) }))
+      return await this.#calls.call('objectionsToStop', [expected], { ...UNTIL_SILENT, lane: PROBES })
     } catch (error) {
       // Its groups have lost a node without a process already. A child that hangs may come back, and they may need it.
       if (this.#hasEnded) return []
