@@ -11,6 +11,15 @@ export const engine = [
       caughtBy: 'test/base/async/scheduler.test.ts'
     }
   ]),
+  ...inFile('src/base/async/scheduler.ts', [
+    {
+      name: 'steady-step-overtakes',
+      bug: 'A namespace that becomes steady changes its queue at once, so its new steps pass those that wait',
+      find: 'if (this.#otherServing.has(namespace)) return this.#otherServing',
+      replace: '',
+      caughtBy: 'test/base/async/scheduler.test.ts'
+    }
+  ]),
   ...inFile('src/engine/loop/write-queue.ts', [
     {
       name: 'engine-acks-before-fsync',

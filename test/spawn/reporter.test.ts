@@ -143,7 +143,8 @@ it('lets the steps of a namespace run between its reports', async () => {
   for (let id = 1; id <= 200; id++) reporter.soon(id)
   const before = new Promise(resolve => { pipe.scheduler.serving('/bystander').run(() => { resolve(built.length) }) })
   await reporter.refresh()
-  expect([await before, built.length]).toEqual([1, BUDGET_MS.due + BUDGET_MS.aging])
+  // The reports are work for all namespaces, so their next step goes first.
+  expect([await before, built.length]).toEqual([2, BUDGET_MS.due + BUDGET_MS.aging])
 })
 
 it('keeps only the newest event of a lane that congests the pipe, and all events of the others', () => {
