@@ -24,6 +24,9 @@ export class Fifo<T> {
     return item
   }
 
+  /** Removes and returns the last item. */
+  pop (): T | undefined { return this.length > 1 ? this.#items.pop() : this.shift() }
+
   /** Removes and returns the first item that matches. */
   remove (matches: (item: T) => boolean): T | undefined {
     for (let at = this.#head; at < this.#items.length; at++) {

@@ -1,10 +1,12 @@
 import { Fifo } from './fifo.js'
 import { abortReason, whenAborted } from './signals.js'
 
+export type TaskOrder = 'oldest first' | 'newest first'
+
 interface Waiting { start: (() => void) | undefined }
 
 /**
- * Runs a limited number of tasks at the same time. The others wait for their turn, in order.
+ * Runs a limited number of tasks at the same time. The others wait for their turn, by default in order.
  *
  * The signal ends only the wait. A task that has begun must handle it by itself, so that `run` never rejects while its task still works.
  */
@@ -12,7 +14,7 @@ export class TaskLimit {
   readonly #waiting = new Fifo<Waiting>()
   #free: number
 
-  constructor (most: number) { this.#free = most }
+  constructor (most: number, private readonly order: TaskOrder = 'oldest first') { this.#free = most }
 
   /** Whether tasks wait for their turn. */
   get hasBacklog (): boolean { return this.#waiting.length > 0 }
@@ -29,7 +31,8 @@ export class TaskLimit {
   }
 
   #startNext (): void {
-    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
+    while (this.#waiting.length > 0) {
+      const next = (this.order === 'oldest first' ? this.#waiting.shift() : this.#waiting.pop()) as Waiting
       if (next.start === undefined) continue
       next.start()
       return

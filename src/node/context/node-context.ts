@@ -127,8 +127,11 @@ export interface NodeContext {
   readonly inquiries: TaskLimit
   /** Limits how many groups this node joins at the same time. */
   readonly joinings: Turns
-  /** Limits how many namespaces the program leaves, destroys or hands over at the same time. Steady ones have their own line. */
-  readonly procedures: { readonly steady: Turns, readonly others: Turns }
+  /**
+   * Limits how many namespaces the program leaves, destroys or hands over at the same time. The newest call is next, so a single one does
+   * not wait for a crowd.
+   */
+  readonly procedures: Turns
   /** Limits how many namespaces seal a page of their records again at the same time. */
   readonly reseals: TaskLimit
   readonly stopWindow: StopWindow

@@ -41,7 +41,6 @@ import { PendingWrite } from '../../protocol/pending-write.js'
 import { printAs } from '../../base/print-as.js'
 import { SIGNS, signsOf } from './change-signs.js'
 import type { Share } from '../../base/async/scheduler.js'
-import type { Turns } from '../../base/async/turns.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -152,11 +151,6 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   makeScheduler (presence: NodePresence): CronScheduler { return new CronScheduler(this.recipes, presence, this.#share) }
 
   get #share (): Share { return this.host.node.scheduler.serving(this.namespace) }
-
-  get #procedures (): Turns {
-    const { procedures, scheduler } = this.host.node
-    return scheduler.steady.has(this.namespace) ? procedures.steady : procedures.others
-  }
 
   async apply (command: Uint8Array, options?: WriteOptions & ApplyOptions): Promise<Proposed> {
     warnOfIgnored(options, 'apply', ['signal', 'forward', 'needsVersion', 'timeoutMs'])
@@ -316,9 +310,11 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   async leave (options?: LeaveOptions): Promise<void> {
     const limits = checkLeave(options)
-    const leave = async (): Promise<void> => { await this.host.leave(limits) }
-    // A wait for a turn could outlast the caller's own timeout.
-    await (options?.timeout === undefined ? this.#procedures.run(leave, limits.signal) : leave())
+    const { clock, procedures } = this.host.node
+    const since = clock.now()
+    await procedures.runWithin(limits.timeoutMs / 2, async () => {
+      await this.host.leave({ ...limits, timeoutMs: Math.max(1, limits.timeoutMs - Math.floor(clock.now() - since)) })
+    }, limits.signal)
   }
 
   async destroy (options?: AbortOptions): Promise<void> {
@@ -326,7 +322,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { clusterId } = this
     if (this.#isStarting) await this.#whenStarted(options)
     const limits = { timeoutMs: this.host.options.requestMs, signal: options?.signal, clusterId }
-    await this.#procedures.run(async () => { await this.host.destroy(limits) }, limits.signal)
+    await this.host.node.procedures.run(async () => { await this.host.destroy(limits) }, limits.signal)
   }
 
   async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }
@@ -361,7 +357,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#isStarting) await this.#whenStarted(options)
     const limits = this.#requestOptions(options)
-    await this.#procedures.run(async () => { await this.host.admin.transfer(peer, limits) }, limits.signal)
+    await this.host.node.procedures.run(async () => { await this.host.admin.transfer(peer, limits) }, limits.signal)
   }
 
   policy (): GroupPolicy {

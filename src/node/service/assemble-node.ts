@@ -168,7 +168,7 @@ export class AssembledNode {
       forming: new FormingSlots(clock, rendezvous, scheduler),
       inquiries: new TaskLimit(inner.inquiries),
       joinings: new Turns(clock, JOININGS, JOINING_MS),
-      procedures: { steady: new Turns(clock, PROCEDURES, PROCEDURE_MS), others: new Turns(clock, PROCEDURES, PROCEDURE_MS) },
+      procedures: new Turns(clock, PROCEDURES, PROCEDURE_MS, 'newest first'),
       pauses: stops.of(store && new ProcessPauses(clock)),
       reseals: new TaskLimit(RESEALS),
       stopWindow: new StopWindow(clock),

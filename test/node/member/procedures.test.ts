@@ -5,14 +5,13 @@ import { Cluster } from '../../../src/node/member/cluster.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { ClusterHost } from '../../../src/node/member/cluster.js'
 
-/** A node with two turns in each line, on which every procedure is stuck. Only `/raft/steady` is steady. */
+/** A node with two turns, on which every procedure is stuck. */
 function stuckNode () {
   const clock = new ManualClock()
-  const stuck = vi.fn(async () => { await new Promise(() => {}) })
-  const procedures = { steady: new Turns(clock, 2, 1_000), others: new Turns(clock, 2, 1_000) }
-  const node = { clock, procedures, scheduler: { steady: new Set(['/raft/steady']) } }
-  const clusterOf = (namespace = '/raft/other'): Cluster => new Cluster({
-    namespace, member: { namespace, checkOpen: () => {} }, node, options: resolveJoinOptions(), leave: stuck, destroy: stuck, admin: { transfer: stuck }
+  const stuck = vi.fn(async (..._: unknown[]) => { await new Promise(() => {}) })
+  const node = { clock, procedures: new Turns(clock, 2, 1_000, 'newest first') }
+  const clusterOf = (run = stuck): Cluster => new Cluster({
+    member: { checkOpen: () => {} }, node, options: resolveJoinOptions(), leave: run, destroy: run, admin: { transfer: run }
   } as unknown as ClusterHost)
   return { clock, stuck, clusterOf }
 }
@@ -36,17 +35,21 @@ it.each(CALLS)('%s waits for a turn, which a stuck call gives up, and obeys its 
   expect(stuck).toHaveBeenCalledTimes(3)
 })
 
-it.each(CALLS)('%s of a steady namespace does not wait behind a crowd of others', async call => {
-  const { clock, stuck, clusterOf } = stuckNode()
-  for (let i = 0; i < 10; i++) void begin(clusterOf(), call)
-  void begin(clusterOf('/raft/steady'), call)
-  await clock.advance(0)
-  expect(stuck).toHaveBeenCalledTimes(3)
+it.each(CALLS)('%s gets the next turn, although a crowd of stuck calls waits', async call => {
+  const { clock, clusterOf } = stuckNode()
+  for (let i = 0; i < 100; i++) void begin(clusterOf(), call)
+  await clock.advance(2_500)
+  const healthy = vi.fn(async () => {})
+  void begin(clusterOf(healthy), call)
+  await clock.advance(1_000)
+  expect(healthy).toHaveBeenCalledOnce()
 })
 
-it('leave with a timeout of its own begins at once, so that it ends within that time', async () => {
+it('leave begins without a turn after half of its timeout, with the other half', async () => {
   const { clock, stuck, clusterOf } = stuckNode()
-  for (let i = 0; i < 10; i++) void clusterOf().leave({ timeout: 500 })
-  await clock.advance(0)
-  expect(stuck).toHaveBeenCalledTimes(10)
+  for (let i = 0; i < 5; i++) void clusterOf().leave({ timeout: 500 })
+  await clock.advance(249)
+  expect(stuck).toHaveBeenCalledTimes(2)
+  await clock.advance(5_000)
+  expect(stuck.mock.calls.map(([limits]) => limits)).toMatchObject([500, 500, 250, 250, 250].map(timeoutMs => ({ timeoutMs })))
 })
