@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNode } from '../../src/index.js'
 import { Child } from '../../src/spawn/child.js'
 import { ConflictError, generateEncryptionKey, GroupFailedError, InvalidArgumentError, KeyRing, spawnNode } from '../../src/spawn/index.js'
+import { Pipe } from '../../src/spawn/pipe.js'
 import { SpawnedNode as PipedNode } from '../../src/spawn/spawned-node.js'
 import { temporaryDirectory } from '../../test/storage/support.js'
 import type { Cluster, QueueItem } from '../../src/index.js'
@@ -80,6 +81,21 @@ describe('a node in a child process', () => {
     aborter.abort(reason)
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200)
     await expect(waiting).rejects.toBe(reason)
+  })
+
+  it('sends the renewals of a lock as control, and its other calls in turns', async () => {
+    const send = vi.spyOn(Pipe.prototype, 'send')
+    const controls = (): string[] => send.mock.calls.filter(([, route]) => route.isControl === true).map(([message]) => JSON.stringify(message))
+    try {
+      const lock = await cluster.lock('renewed', { ttl: 3_000 })
+      await cluster.get('a')
+      await vi.waitFor(() => { expect(controls()).not.toEqual([]) }, WAIT)
+      await lock.release()
+      // Only a renewal has this option.
+      expect(controls().filter(message => !message.includes('overdueMs'))).toEqual([])
+    } finally {
+      send.mockRestore()
+    }
   })
 
   it('serves HTTP from the child', async () => {

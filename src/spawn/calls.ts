@@ -13,7 +13,7 @@ import type { PackOwn, UnpackOwn } from './values.js'
 
 export type Message =
   /** A call with the id 0 gets no response. */
-  | readonly [type: 'call', id: number, method: string, args: unknown]
+  | readonly [type: 'call', id: number, method: string, args: unknown, isControl?: boolean]
   | readonly [type: 'done' | 'failed', id: number, value: unknown]
   /** The next items of a long list in a result that follows. */
   | readonly [type: 'part', id: number, field: string, items: readonly unknown[]]
@@ -74,14 +74,14 @@ export class Calls<Theirs extends Methods<Theirs>> {
   constructor (private readonly pipe: Pipe<Message>, private readonly served: object) {}
 
   call<K extends keyof Theirs & string> (method: K, args: Arguments<Theirs[K]>, options: CallOptions = {}): Promise<Result<Theirs[K]>> {
-    const { loans, limitMs, lane = WHOLE_NODE, isUpkeep } = options
+    const { loans, limitMs, lane = WHOLE_NODE, isUpkeep, isControl } = options
     return new Promise((resolve, reject) => {
       if (this.#ended !== undefined) throw this.#ended
       const id = ++this.#lastId
       const pending: Pending = { method, lane, limitMs, resolve, reject, end: [] }
       const packed = pack(args, value => this.#lend(value, pending, loans ?? pending.end))
       this.#pending.set(id, pending)
-      this.pipe.send(['call', id, method, packed], { lane, isUpkeep })
+      this.pipe.send(['call', id, method, packed, isControl], { lane, isUpkeep, isControl })
       const { signal } = pending
       // The other side ends the call, because only it knows whether a write was sent.
       if (signal === undefined) return
@@ -112,7 +112,7 @@ export class Calls<Theirs extends Methods<Theirs>> {
   }
 
   receive ([type, id, ...rest]: Message, lane: Lane): void {
-    if (type === 'call') this.#serve(id, rest[0] as string, rest[1], lane)
+    if (type === 'call') this.#serve(id, rest[0] as string, rest[1], { lane, isControl: rest[2] })
     else if (type === 'part') this.#addPart(id, rest[0] as string, rest[1] as unknown[])
     else if (type === 'abort') this.#running.get(id)?.abort(new Aborted(rest[0] as string))
     else if (type === 'ring') this.#followRing(id, rest[0] as RingState | undefined)
@@ -200,7 +200,8 @@ export class Calls<Theirs extends Methods<Theirs>> {
     for (const key of ring.keys) if (!state.keys.some(([keyId]) => keyId === key.id)) ring.drop(key.id)
   }
 
-  #serve (id: number, name: string, args: unknown, lane: Lane): void {
+  #serve (id: number, name: string, args: unknown, route: Route): void {
+    const { lane } = route
     const run = (): unknown => {
       const method = (this.served as Partial<Record<string, Method>>)[name] ?? this.#functions.get(Number(name))
       if (method === undefined) throw new ClosedError('The call or the handle that has got this function has ended')
@@ -210,11 +211,11 @@ export class Calls<Theirs extends Methods<Theirs>> {
     const respond = (type: 'done' | 'failed') => (value: unknown): void => {
       this.#running.delete(id)
       try {
-        this.pipe.send([type, id, pack(this.#sendLists(id, value, lane), packReason)], { lane })
+        this.pipe.send([type, id, pack(this.#sendLists(id, value, lane), packReason)], route)
       } catch (error) {
         // A getter has thrown. The caller must not wait for ever.
         const message = `The outcome of a call could not be passed between the application and its node: ${messageOf(error)}`
-        this.pipe.send(['failed', id, pack(new UnknownOutcomeError(message), packReason)], { lane })
+        this.pipe.send(['failed', id, pack(new UnknownOutcomeError(message), packReason)], route)
       }
     }
     new Promise(resolve => { resolve(run()) }).then(respond('done'), respond('failed'))

@@ -6,13 +6,15 @@ import type { Lane } from './lanes.js'
 const MARK = 0xf7_72_6d_02
 /** The mark is followed by the lengths of the body and of the lane, the flags, the lane and the body. */
 const AT = { bodyBytes: 4, laneBytes: 8, flags: 12, lane: 13 }
-const FLAGS = { upkeep: 1, more: 2 }
+const FLAGS = { upkeep: 1, more: 2, control: 4 }
 
 /** Says in whose turn the other side handles a message. */
 export interface Route {
   readonly lane: Lane
   /** The message begins upkeep, as the scheduler means it. */
   readonly isUpkeep?: boolean | undefined
+  /** The message is a renewal or its response. It keeps the order of its lane, but waits for no turn among the other lanes. */
+  readonly isControl?: boolean | undefined
 }
 
 /** Encoded messages of one route. A large frame crosses in pieces, so that other lanes can pass it. */
@@ -50,13 +52,13 @@ export function decode ({ parts }: Frame): unknown {
 }
 
 /** `hasMore`: the next piece of the lane continues this frame. */
-export function headerOf ({ lane, isUpkeep }: Route, bodyBytes: number, hasMore: boolean): Buffer {
+export function headerOf ({ lane, isUpkeep, isControl }: Route, bodyBytes: number, hasMore: boolean): Buffer {
   const laneBytes = Buffer.byteLength(lane)
   const header = Buffer.allocUnsafe(AT.lane + laneBytes)
   header.writeUInt32BE(MARK)
   header.writeUInt32BE(bodyBytes, AT.bodyBytes)
   header.writeUInt32BE(laneBytes, AT.laneBytes)
-  header[AT.flags] = (isUpkeep === true ? FLAGS.upkeep : 0) | (hasMore ? FLAGS.more : 0)
+  header[AT.flags] = (isUpkeep === true ? FLAGS.upkeep : 0) | (isControl === true ? FLAGS.control : 0) | (hasMore ? FLAGS.more : 0)
   header.write(lane, AT.lane)
   return header
 }
@@ -86,7 +88,8 @@ export class FrameReader {
       return bytes.length
     }
     const [lane, flags] = [bytes.toString('utf8', at + AT.lane, end), bytes[at + AT.flags]]
-    const frame = this.#unfinished.get(lane) ?? { lane, isUpkeep: (flags & FLAGS.upkeep) !== 0, parts: [], bytes: 0 }
+    const frame = this.#unfinished.get(lane) ??
+      { lane, isUpkeep: (flags & FLAGS.upkeep) !== 0, isControl: (flags & FLAGS.control) !== 0, parts: [], bytes: 0 }
     this.#piece = { frame, hasMore: (flags & FLAGS.more) !== 0, missing: bytes.readUInt32BE(at + AT.bodyBytes) }
     return end
   }

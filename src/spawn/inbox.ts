@@ -64,12 +64,20 @@ export class Inbox<Message> {
   }
 
   #admit (frame: Frame): void {
-    const waiting = this.#lines.get(frame.lane)
-    if (waiting !== undefined) return waiting.frames.push(frame)
-    const line: Line<Message> = { lane: frame.lane, frames: new Fifo(), messages: undefined, delivered: 0 }
+    const { lane } = frame
+    const waiting = this.#lines.get(lane)
+    const line = waiting ?? { lane, frames: new Fifo<Frame>(), messages: undefined, delivered: 0 }
     line.frames.push(frame)
-    this.#lines.set(line.lane, line)
-    this.#serve(line, false)
+    this.#lines.set(lane, line)
+    if (frame.isControl === true && this.#mayHurry(line)) {
+      // A turn for which the line waits already then finds it empty.
+      while (line.frames.first !== undefined) this.#deliverNext(line, line.frames.first)
+    } else if (waiting === undefined) this.#serve(line, false)
+  }
+
+  /** Returns whether a line may be delivered without a turn. A namespace with a backlog of its own must wait. */
+  #mayHurry (line: Line<Message>): boolean {
+    return line.frames.length <= FEW_MESSAGES && !this.#held.has(line) && !this.host.isHeld(line.lane)
   }
 
   #serve (line: Line<Message>, hasTurn: boolean): void {

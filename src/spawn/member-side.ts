@@ -209,9 +209,9 @@ export class MemberSide {
 
   async readWork (id: number): Promise<Plain<WorkReading>> { return new Plain(await (this.#handle(id) as Cluster)[INTERNALS].readWork()) }
   async objectionsToStop (expected?: Expected): Promise<Objection[]> { return await this.#node.raft[INTERNALS].objectionsToStop(expected) }
-  /** The probes of the application and of `serveHttp` share one first readiness. */
   /** The response shows that the earlier calls of the lane have begun. */
   echo (): void {}
+  /** The probes of the application and of `serveHttp` share one first readiness. */
   noteReady (): void { this.#node.raft.readiness.wasReady = true }
   beginDrain (ms: number): void { this.#node.raft[INTERNALS].beginDrain(ms) }
 

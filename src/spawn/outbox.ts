@@ -48,10 +48,10 @@ export class Outbox {
     return () => backlog.taken >= added
   }
 
-  add (message: unknown, { lane, isUpkeep = false }: Route): void {
+  add (message: unknown, { lane, isUpkeep = false, isControl = false }: Route): void {
     const size = sizeOf(message)
     const pieces = Math.ceil(size / BATCH_BYTES)
-    const item: Outgoing = { lane, isUpkeep, message, bytes: Math.ceil(size / pieces), pieces, rest: undefined }
+    const item: Outgoing = { lane, isUpkeep, isControl, message, bytes: Math.ceil(size / pieces), pieces, rest: undefined }
     let backlog = this.#backlogs.get(lane)
     if (backlog === undefined) this.#backlogs.set(lane, backlog = { added: 0, taken: 0 })
     backlog.added += item.bytes * pieces
@@ -70,7 +70,7 @@ export class Outbox {
       if (isWhole(item)) {
         shared.push(item.message)
         const next = batch.at(at + 1)
-        if (next?.lane !== item.lane || next.isUpkeep !== item.isUpkeep || !isWhole(next)) {
+        if (next?.lane !== item.lane || next.isUpkeep !== item.isUpkeep || next.isControl !== item.isControl || !isWhole(next)) {
           const body = encode(shared)
           chunks.push(headerOf(item, body.length, false), body)
           shared = []

@@ -83,7 +83,8 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     const limit = { limitMs: requestMs, lane: namespace }
     const ask = async <K extends QueryType>(query: Query<K>, { progress: _progress, ...options }: AskOptions = {}): Promise<Answer<K>> => {
       signal.throwIfAborted()
-      return await calls.call('ask', [id, new Plain(query as Query), options], limit) as Answer<K>
+      const route = query.type === 'keepAlive' ? { ...limit, isControl: true } : limit
+      return await calls.call('ask', [id, new Plain(query as Query), options], route) as Answer<K>
     }
     this.#writes = new GatheredWrites({
       ...backlog,

@@ -1,6 +1,6 @@
 /** The order in which the messages of namespaces cross the pipe. The test moves the bytes, and charges the clock of each side. */
 import { Duplex } from 'node:stream'
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { nextTurn, systemClock } from '../../src/base/async/clock.js'
 import { ROUND_MS, Scheduler } from '../../src/base/async/scheduler.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/key-ring.js'
@@ -134,6 +134,35 @@ it.each([[3, 1], [20, 20]])('%i calls of one turn begin in %i turns of a child t
   expect(begunIn.size).toBe(turns)
 })
 
+describe('while no step gets a turn on either side', () => {
+  /** Makes calls in one lane, of which the last is a renewal or not. Returns those that have got their response. */
+  async function answered (earlier: number, isControl: boolean): Promise<number[]> {
+    const { app, child } = connect({ echo: (n: number) => n })
+    for (const { pipe } of [app, child]) {
+      pipe.scheduler = new Scheduler({ now: () => 0, setImmediate: () => ({ cancel: () => {} }) })
+      pipe.scheduler.serving('/crowd').run(() => {})
+    }
+    const responses: number[] = []
+    for (let n = 0; n <= earlier; n++) {
+      void app.calls.call('echo', [n] as never, { lane: '/a', isControl: isControl && n === earlier }).then(value => responses.push(value as number))
+      for (let round = 0; round < 4; round++) {
+        await nextTurn(systemClock)
+        app.passTo(child)
+        child.passTo(app)
+      }
+    }
+    return responses
+  }
+
+  it.each([0, 2])('a renewal is answered, after the %i earlier calls of its namespace', async earlier => {
+    expect(await answered(earlier, true)).toEqual(times(earlier + 1, n => n))
+  })
+
+  it('another call waits, and so does a renewal behind a backlog of its own namespace', async () => {
+    expect([await answered(0, false), await answered(20, true)]).toEqual([[], []])
+  })
+})
+
 it('a long list crosses in parts', async () => {
   const page = { rows: times(10 * PART_ITEMS + 1, n => n % 7 === 0 ? undefined : { n }), refused: [1], more: true }
   const { app, runUntil } = connect({ scan: () => new Plain(page) })
@@ -173,7 +202,7 @@ it.each([1, 2, 3, 4])('keeps each promised order among random messages, with see
   })
   const ended = runUntil(all)
   for (const [id, lane] of lanes.entries()) {
-    app.pipe.send(['done', id, new Uint8Array(Math.floor(random() ** 12 * 4 * BATCH_BYTES))], { lane, isUpkeep: random() < 0.3 })
+    app.pipe.send(['done', id, new Uint8Array(Math.floor(random() ** 12 * 4 * BATCH_BYTES))], { lane, isUpkeep: random() < 0.3, isControl: random() < 0.2 })
     if (random() < 0.1) await nextTurn(systemClock)
   }
   await ended
