@@ -50,7 +50,7 @@ export const repeats = [
       bug: 'A member serves a write that left before its sender knew of an earlier one that was given back',
       find: 'node.returnedWrites.check(from.peer, propose)',
       replace: 'void propose',
-      caughtBy: 'test/simulation/nodes/repeats/order.test.ts'
+      caughtBy: 'test/node/context/returned-writes.test.ts'
     }
   ]),
   ...inFile('src/protocol/pending-write.ts', [
