@@ -47,7 +47,7 @@ export class WriteBuffer {
   #isHeld = false
   /** Whether the changes have grown large enough for a write, since the last one has landed. */
   #isDue = false
-  /** No call depends on a write that is not due. Hundreds of namespaces may begin one together, so it is upkeep until it is due. */
+  /** Hundreds of namespaces may begin a write together, and calls seldom wait for one that is not due. So it is upkeep until then. */
   readonly #share: Share = new SwitchingShare(() => this.#isDue || this.mustWait ? this.#ports.serving : this.#ports.upkeep)
 
   constructor (ports: WriteBufferPorts, options: FlushOptions) {
