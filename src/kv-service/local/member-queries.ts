@@ -196,10 +196,13 @@ export class MemberQueries {
       checkAnyTopic(query.topic)
       checkValue(query.data, this.init.options.limits)
       const saying = { data: new Uint8Array(query.data), publisher: sender?.by ?? this.init.node.self.toString() }
-      return await this.#atLeader(query, 'a message', options, async () => {
+      const listeners = await this.#atLeader(query, 'a message', options, async () => {
         if (query.topic === LOST_WORKER_TOPIC) this.init.workers.lostElsewhere(query.data)
         return this.init.kv.atLeader.live.publish(query.topic, saying)
       }, true)
+      // A leader waits for nothing else, so a loop of its program would block the node. The wait is last, so messages keep their order.
+      if (sender === undefined && this.init.share.isOver) await this.init.share.turn()
+      return listeners
     },
     listen: async (query, options, sender) => await this.#polled(query, isWait(query) ? sender : undefined, async () => {
       checkAnyTopic(query.topic)
