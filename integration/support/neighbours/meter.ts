@@ -2,6 +2,7 @@
 import { existsSync, openSync, readSync } from 'node:fs'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { setImmediate as nextRound } from 'node:timers/promises'
+import { binarySearch } from '../../../src/raft/binary-search.js'
 import { profilerMethods } from '../../../test/support/profiler.js'
 import type { PerformanceEntry } from 'node:perf_hooks'
 
@@ -37,7 +38,9 @@ function cpuClock (): () => number {
 
 /** Node reports collections in wall time. So the round loses the same share of its CPU time. */
 function withoutCollections ({ from, to, busyMs, cpuMs }: Round, collections: readonly PerformanceEntry[]): number {
-  const collectingMs = collections.reduce((sum, { startTime, duration }) => startTime >= from && startTime < to ? sum + duration : sum, 0)
+  // A search, because a long event has thousands of both, and the node still serves the bystander.
+  const firstFrom = (time: number): number => binarySearch(0, collections.length, at => collections[at].startTime < time)
+  const collectingMs = collections.slice(firstFrom(from), firstFrom(to)).reduce((sum, { duration }) => sum + duration, 0)
   return cpuMs * Math.max(0, 1 - collectingMs / busyMs)
 }
 
