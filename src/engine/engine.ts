@@ -220,7 +220,7 @@ export class Engine implements GroupHost {
   requestTurn (group: ActiveGroup): void {
     if (group.turnRequested) return
     group.turnRequested = true
-    this.#groupsWithWork.push(group, this.scheduler.steady.has(group.namespace))
+    this.#groupsWithWork.push(group, this.scheduler.steady.standingOf(group.namespace))
     this.#schedule()
   }
 

@@ -11,12 +11,12 @@ export const engine = [
       caughtBy: 'test/base/async/scheduler.test.ts'
     }
   ]),
-  ...inFile('src/base/async/scheduler.ts', [
+  ...inFile('src/base/async/serving-queue.ts', [
     {
       name: 'steady-step-overtakes',
-      bug: 'A namespace that becomes steady changes its queue at once, so its new steps pass those that wait',
-      find: 'if (this.#otherServing.has(namespace)) return this.#otherServing',
-      replace: '',
+      bug: 'A namespace that becomes steady leaves its waiting steps behind, so its new steps pass them',
+      find: 'other.moveTo(queue, namespace)',
+      replace: 'void other',
       caughtBy: 'test/base/async/scheduler.test.ts'
     }
   ]),

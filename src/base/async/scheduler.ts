@@ -1,3 +1,4 @@
+import { ServingQueue } from './serving-queue.js'
 import { SplitQueue } from './split-queue.js'
 import { SteadyUse } from './steady-use.js'
 import { StepQueue } from './step-queue.js'
@@ -65,9 +66,8 @@ export class Scheduler {
   readonly steady: SteadyUse
   readonly #clock: SchedulerClock
   readonly #upkeep = new StepQueue(MAX_CHARGE_MS)
-  readonly #steadyServing = new StepQueue(MAX_CHARGE_MS)
-  readonly #otherServing = new StepQueue(MAX_CHARGE_MS)
-  readonly #steps = new SplitQueue(this.#upkeep, new SplitQueue(this.#steadyServing, this.#otherServing, 1), SERVING_PER_UPKEEP)
+  readonly #serving: ServingQueue
+  readonly #steps: SplitQueue
   #controls: Array<() => void> = []
   /** The end of the time for the present phase. Undefined until some work of this round of the event loop asks. */
   #endsAt: number | undefined
@@ -84,10 +84,12 @@ export class Scheduler {
   constructor (clock: SchedulerClock, { isInApplication = false } = {}) {
     this.#clock = clock
     this.steady = new SteadyUse(clock)
+    this.#serving = new ServingQueue(this.steady, MAX_CHARGE_MS)
+    this.#steps = new SplitQueue(this.#upkeep, this.#serving, () => SERVING_PER_UPKEEP)
     this.#isInApplication = isInApplication
   }
 
-  /** For calls, applying, and all that they wait for. Work for all namespaces has a name without a leading slash, and counts as steady. */
+  /** For calls, applying, and all that they wait for. Work for all namespaces has a name without a leading slash, and counts as senior. */
   serving (namespace: string): Share { return new QueuedShare(this, false, namespace) }
 
   /** For foundings, openings, snapshots, scrubs, backups and the like, whoever has asked for them. */
@@ -126,19 +128,12 @@ export class Scheduler {
   /** For the shares. See {@link Share.run}. */
   add (isUpkeepShare: boolean, namespace: string, run: () => void): void {
     const isUpkeep = this.#countsAsUpkeep(isUpkeepShare, namespace)
-    const queue = isUpkeep ? this.#upkeep : this.#servingQueueOf(namespace)
+    const queue = isUpkeep ? this.#upkeep : this.#serving
     queue.push({ namespace, isUpkeep, run, queuedAt: this.#clock.now() })
     if (!this.#isStepping) this.#schedule()
   }
 
   #countsAsUpkeep (isUpkeep: boolean, namespace: string): boolean { return isUpkeep && namespace !== this.#promoted }
-
-  /** A namespace changes its queue only while none of its steps waits, so that they keep their order. */
-  #servingQueueOf (namespace: string): StepQueue {
-    if (this.#otherServing.has(namespace)) return this.#otherServing
-    const isSteady = this.#steadyServing.has(namespace) || this.steady.has(namespace) || !namespace.startsWith('/')
-    return isSteady ? this.#steadyServing : this.#otherServing
-  }
 
   get #hasSteps (): boolean { return this.#steps.length > 0 }
 

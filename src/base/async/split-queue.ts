@@ -6,8 +6,10 @@ export class SplitQueue implements WaitingSteps {
   #secondLead = 0
   #isFirstRunning = false
 
-  /** `secondPerFirst`: how many times as long the second queue gets. */
-  constructor (private readonly first: WaitingSteps, private readonly second: WaitingSteps, private readonly secondPerFirst: number) {}
+  /** `secondPerFirst` returns how many times as long the second queue gets now. */
+  constructor (
+    private readonly first: WaitingSteps, private readonly second: WaitingSteps, private readonly secondPerFirst: () => number
+  ) {}
 
   get length (): number { return this.first.length + this.second.length }
 
@@ -18,8 +20,8 @@ export class SplitQueue implements WaitingSteps {
 
   charge (ms: number): void {
     if (this.#isFirstRunning) {
+      this.#secondLead = Math.max(this.#secondLead, 0) - this.secondPerFirst() * ms
       this.first.charge(ms)
-      this.#secondLead = Math.max(this.#secondLead, 0) - this.secondPerFirst * ms
     } else {
       this.second.charge(ms)
       this.#secondLead = Math.min(this.#secondLead + ms, this.first.length > 0 ? Infinity : 0)

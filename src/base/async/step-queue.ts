@@ -40,8 +40,16 @@ export class StepQueue implements WaitingSteps {
 
   get length (): number { return this.#length }
 
-  /** Returns whether a step of this namespace waits. */
-  has (namespace: string): boolean { return (this.#lines.get(namespace)?.steps.length ?? 0) > 0 }
+  /** Number of namespaces that take turns. */
+  get namespaces (): number { return this.#lines.size }
+
+  /** Moves the waiting steps of a namespace to another queue, in order. */
+  moveTo (other: StepQueue, namespace: string): void {
+    for (const step of this.#lines.get(namespace)?.steps.drain() ?? []) {
+      this.#length--
+      other.push(step)
+    }
+  }
 
   push (step: Step): void {
     const { namespace } = step

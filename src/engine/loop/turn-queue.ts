@@ -1,21 +1,31 @@
 import { Fifo } from '../../base/async/fifo.js'
+import type { Standing } from '../../base/async/steady-use.js'
 
-/** The groups that wait for a turn. The steady ones and the others have a line each, and the two lines alternate. */
+const LINE_OF: Readonly<Record<Standing, number>> = { senior: 0, steady: 1, new: 2 }
+
+/** The groups that wait for a turn. Each standing has a line, and the lines alternate. */
 export class TurnQueue<Group> {
-  readonly #lines = [new Fifo<Group>(), new Fifo<Group>()] as const
+  readonly #lines = Object.keys(LINE_OF).map(() => new Fifo<Group>())
   #next = 0
+  #length = 0
 
-  get length (): number { return this.#lines[0].length + this.#lines[1].length }
+  get length (): number { return this.#length }
 
-  push (group: Group, isSteady: boolean): void { this.#lines[isSteady ? 0 : 1].push(group) }
+  push (group: Group, standing: Standing): void {
+    this.#lines[LINE_OF[standing]].push(group)
+    this.#length++
+  }
 
   /** Removes and yields the groups that wait now, until the caller stops. A group that is pushed meanwhile waits for the next call. */
   * take (): Generator<Group> {
-    const left = [this.#lines[0].length, this.#lines[1].length]
-    while (left[0] + left[1] > 0) {
-      const line = left[this.#next] > 0 ? this.#next : 1 - this.#next
-      this.#next = 1 - line
+    const left = this.#lines.map(({ length }) => length)
+    for (let total = this.#length; total > 0;) {
+      const line = this.#next
+      this.#next = (line + 1) % left.length
+      if (left[line] === 0) continue
       left[line]--
+      total--
+      this.#length--
       yield this.#lines[line].shift() as Group
     }
   }

@@ -232,7 +232,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   noteUse (): void {
     this.node.active.noteUse(this.namespace, this.kv)
-    this.node.scheduler.steady.note(this.namespace)
+    this.node.scheduler.steady.note(this.namespace, this.kv.hasLeases)
   }
 
   /** Resolves when the next step of opening or closing may run. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
 import { ROUND_MS, Scheduler, STEP_MS } from '../../../src/base/async/scheduler.js'
-import { PERIOD_MS } from '../../../src/base/async/steady-use.js'
+import { PERIOD_MS, SENIORS } from '../../../src/base/async/steady-use.js'
 import type { Share } from '../../../src/base/async/scheduler.js'
 
 /** A scheduler on the real event loop, whose time passes only by the work of the test. */
@@ -147,12 +147,30 @@ describe('Scheduler', () => {
     expect(await besideCrowd('/new', 1)).toBeGreaterThan(1_500)
   })
 
+  it('takes the waiting steps of a namespace out of the crowd when it becomes steady', async () => {
+    const node = new Node()
+    const { scheduler } = node
+    for (let n = 0; n < 300; n++) scheduler.serving(`/${n}`).run(() => { node.work('crowd', 5) })
+    const first = scheduler.serving('/a').turn()
+    for (let use = 0; use < 3; use++, node.time += 1_000) scheduler.steady.note('/a')
+    await Promise.all([first, scheduler.serving('/a').turn()])
+    expect(node.used.crowd ?? 0).toBeLessThan(20)
+  })
+
   it('gives the other namespaces half of the time, however much the steady ones have to do', async () => {
     const node = new Node()
     const steady = Array.from({ length: 8 }, (_, i) => `/steady ${i}`)
     for (; node.time < 3_000; node.time += 1_000) for (const name of steady) node.scheduler.steady.note(name)
     await Promise.all([...steady, '/new'].map(async name => { await node.flood(name, node.scheduler.serving(name), 3_800) }))
     expect(Math.abs(node.used['/new'] - 400)).toBeLessThan(15)
+  })
+
+  it.each([[2, 1], [SENIORS, 1], [10 * SENIORS, 10]])('beside %i busy steady namespaces, gives a busy senior as much time as %i of them', async (later, part) => {
+    const node = new Node()
+    const names = Array.from({ length: SENIORS + later }, (_, i) => `/${i}`)
+    for (const name of names) node.scheduler.steady.note(name, true)
+    await Promise.all(names.map(async name => { await node.flood(name, node.scheduler.serving(name), 6_000, 1) }))
+    expect(node.used['/0'] / node.used[`/${SENIORS}`] / part).toBeCloseTo(1, 0)
   })
 
   it('keeps the order of the steps of a namespace that becomes steady, and of one that ceases to be', async () => {
@@ -164,7 +182,7 @@ describe('Scheduler', () => {
       scheduler.steady.note('/b')
     }]) {
       const order: number[] = []
-      const was = scheduler.steady.has('/a')
+      const was = scheduler.steady.standingOf('/a') === 'new'
       for (let n = 0; n < 6; n++) {
         if (n === 3) change()
         share.run(() => {
@@ -173,7 +191,7 @@ describe('Scheduler', () => {
         })
       }
       await share.turn()
-      expect([order, scheduler.steady.has('/a')]).toEqual([[0, 1, 2, 3, 4, 5], !was])
+      expect([order, scheduler.steady.standingOf('/a') === 'new']).toEqual([[0, 1, 2, 3, 4, 5], !was])
     }
   })
 
