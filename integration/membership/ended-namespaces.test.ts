@@ -72,6 +72,17 @@ it('a forced leave that a close overtakes fails, and leaves the next handle alon
   expect(learner.state()).toBe('closed')
 })
 
+it('a leave whose signal has aborted happens only with force', async () => {
+  await using nodes = await Nodes.create()
+  const { leader, learner } = await pair(nodes)
+  const signal = AbortSignal.abort(new Error('no time is left'))
+  await expect(learner.leave({ signal })).rejects.toThrow('no time is left')
+  await learner.set('key', 'value')
+  expect(leader.members()).toHaveLength(2)
+  await learner.leave({ force: true, signal })
+  expect(learner.state()).toBe('closed')
+})
+
 it('a close ends a backup that has just begun, and counts no message as one with a wrong key', async () => {
   await using nodes = await Nodes.create()
   const { second, leader, learner } = await pair(nodes)

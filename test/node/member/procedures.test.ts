@@ -22,7 +22,7 @@ async function begin (cluster: Cluster, call: typeof CALLS[number], signal?: Abo
   await (call === 'transferLeadership' ? cluster[call](undefined, { signal }) : cluster[call]({ signal }))
 }
 
-it.each(CALLS)('%s waits for a turn, which a stuck call gives up, and obeys its signal meanwhile', async call => {
+it.each(['destroy', 'transferLeadership'] as const)('%s waits for a turn, which a stuck call gives up, and obeys its signal meanwhile', async call => {
   const { clock, stuck, clusterOf } = stuckNode()
   for (let i = 0; i < 3; i++) void begin(clusterOf(), call)
   const stop = new AbortController()
@@ -43,6 +43,27 @@ it.each(CALLS)('%s gets the next turn, although a crowd of stuck calls waits', a
   void begin(clusterOf(healthy), call)
   await clock.advance(1_000)
   expect(healthy).toHaveBeenCalledOnce()
+})
+
+it('leave stops waiting for a turn when its signal aborts, so that a forced one still happens', async () => {
+  const { clock, stuck, clusterOf } = stuckNode()
+  for (let i = 0; i < 3; i++) void clusterOf().leave()
+  const stop = new AbortController()
+  const leave = vi.fn(async () => {})
+  const leaving = clusterOf(leave).leave({ force: true, signal: stop.signal })
+  await clock.advance(0)
+  expect([stuck.mock.calls.length, leave.mock.calls.length]).toEqual([2, 0])
+  stop.abort()
+  await leaving
+  await clock.advance(1_000)
+  expect(leave).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ force: true, signal: stop.signal }))
+  expect(stuck).toHaveBeenCalledTimes(3)
+})
+
+it('leave that fails in its turn is not begun again', async () => {
+  const leave = vi.fn(async () => { throw new Error('refused') })
+  await expect(stuckNode().clusterOf(leave).leave()).rejects.toThrow('refused')
+  expect(leave).toHaveBeenCalledOnce()
 })
 
 it('leave begins without a turn after half of its timeout, with the other half', async () => {
