@@ -1,4 +1,5 @@
 import { ConflictError } from '../../errors.js'
+import { ticksOfJob } from './next-tick.js'
 import { isHeldBack, isOver } from './rows.js'
 import { ticksOf } from './schedule.js'
 import { MAX_WAITING } from './types.js'
@@ -36,8 +37,10 @@ export function extraTick ({ definition, progress, runs }: JobRows, now: number)
   // Runs from before a rewind may lie in the future.
   const limit = Math.min(...(progress.spent ?? []).map(([start]) => start))
   let tick = Math.max(now, progress.cursor + 1, ...[...runs.keys()].filter(earlier => earlier <= limit).map(earlier => earlier + 1))
-  const ticks = ticksOf(definition.schedule, progress.from)
+  const own = ticksOf(definition.schedule, progress.from)
+  const schedules = [own, ticksOfJob(definition.schedule, progress, own)]
+  const isScheduled = (time: number): boolean => schedules.some(ticks => ticks.next(time - 1) === time)
   // The scheduler leaves out a tick that has a run already.
-  while (runs.has(tick) || ticks.next(tick - 1) === tick) tick++
+  while (runs.has(tick) || isScheduled(tick)) tick++
   return tick
 }

@@ -145,6 +145,14 @@ describe('the tick of an extra run', () => {
     expect([59_999, 60_000, 60_001].map(now => tickAt(now, schedule))).toEqual([59_999, 60_001, 60_001])
   })
 
+  it('is never the tick that a scheduler with other rules for the zone has fixed', () => {
+    const nine = Date.UTC(2027, 0, 4, 9)
+    const cursor = nine - 86_400_000
+    const definition = newDefinition(job({ schedule: '0 9 * * *', timeZone: 'Europe/Paris' }), 0)
+    const progress = { cursor, skipped: 0, from: 0, next: { after: cursor, tick: nine, offset: 0 } }
+    expect([nine - 1, nine].map(now => extraTick({ definition, progress, runs: new Map() }, now))).toEqual([nine - 1, nine + 1])
+  })
+
   it('follows all decided ticks and earlier runs if the clock is behind', () => {
     expect(tickAt(5, '* * * * *', 60_000)).toBe(60_001)
     expect(tickAt(5, '* * * * *', 60_000, [60_000, 119_999])).toBe(120_001)
