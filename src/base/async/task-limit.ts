@@ -1,7 +1,8 @@
 import { Fifo } from './fifo.js'
 import { abortReason, whenAborted } from './signals.js'
 
-export type TaskOrder = 'oldest first' | 'newest first'
+/** With `both ends`, the newest and the oldest task alternate. So one task does not wait for a crowd, and none waits for ever. */
+export type TaskOrder = 'oldest first' | 'both ends'
 
 interface Waiting { start: (() => void) | undefined }
 
@@ -13,6 +14,7 @@ interface Waiting { start: (() => void) | undefined }
 export class TaskLimit {
   readonly #waiting = new Fifo<Waiting>()
   #free: number
+  #takesNewest = false
 
   constructor (most: number, private readonly order: TaskOrder = 'oldest first') { this.#free = most }
 
@@ -32,8 +34,9 @@ export class TaskLimit {
 
   #startNext (): void {
     while (this.#waiting.length > 0) {
-      const next = (this.order === 'oldest first' ? this.#waiting.shift() : this.#waiting.pop()) as Waiting
+      const next = (this.#takesNewest ? this.#waiting.pop() : this.#waiting.shift()) as Waiting
       if (next.start === undefined) continue
+      this.#takesNewest = this.order === 'both ends' && !this.#takesNewest
       next.start()
       return
     }

@@ -21,13 +21,16 @@ export class Turns {
     return await outcome
   }
 
-  /** Like {@link run}, but begins the task without a turn after `waitMs`, or when the signal aborts. The task must handle the signal. */
+  /** Like {@link run}, but begins the task without a turn if none has come within `waitMs`. */
   async runWithin<T> (waitMs: number, task: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const late = new Error('no turn has come')
     using wait = new LinkedSignal([signal])
-    wait.limit(this.clock, waitMs, () => new Error('no turn has come'))
-    let outcome: Promise<T> | undefined
-    const begin = async (): Promise<T> => await (outcome ??= task())
-    // If the task itself has failed, the second call only repeats its error.
-    return await this.run(begin, wait.signal).catch(begin)
+    wait.limit(this.clock, waitMs, () => late)
+    try {
+      return await this.run(task, wait.signal)
+    } catch (error) {
+      if (error !== late) throw error
+      return await task()
+    }
   }
 }

@@ -127,10 +127,7 @@ export interface NodeContext {
   readonly inquiries: TaskLimit
   /** Limits how many groups this node joins at the same time. */
   readonly joinings: Turns
-  /**
-   * Limits how many namespaces the program leaves, destroys or hands over at the same time. The newest call is next, so a single one does
-   * not wait for a crowd.
-   */
+  /** Limits how many namespaces the program leaves, destroys or hands over at the same time. */
   readonly procedures: Turns
   /** Limits how many namespaces seal a page of their records again at the same time. */
   readonly reseals: TaskLimit

@@ -310,6 +310,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   async leave (options?: LeaveOptions): Promise<void> {
     const limits = checkLeave(options)
+    // Its signal may abort at any time, and it would then leave without having asked the group.
+    if (limits.force && limits.signal !== undefined) return await this.host.leave(limits)
     const { clock, procedures } = this.host.node
     const since = clock.now()
     await procedures.runWithin(limits.timeoutMs / 2, async () => {

@@ -168,7 +168,7 @@ export class AssembledNode {
       forming: new FormingSlots(clock, rendezvous, scheduler),
       inquiries: new TaskLimit(inner.inquiries),
       joinings: new Turns(clock, JOININGS, JOINING_MS),
-      procedures: new Turns(clock, PROCEDURES, PROCEDURE_MS, 'newest first'),
+      procedures: new Turns(clock, PROCEDURES, PROCEDURE_MS, 'both ends'),
       pauses: stops.of(store && new ProcessPauses(clock)),
       reseals: new TaskLimit(RESEALS),
       stopWindow: new StopWindow(clock),

@@ -9,7 +9,7 @@ import type { ClusterHost } from '../../../src/node/member/cluster.js'
 function stuckNode () {
   const clock = new ManualClock()
   const stuck = vi.fn(async (..._: unknown[]) => { await new Promise(() => {}) })
-  const node = { clock, procedures: new Turns(clock, 2, 1_000, 'newest first') }
+  const node = { clock, procedures: new Turns(clock, 2, 1_000, 'both ends') }
   const clusterOf = (run = stuck): Cluster => new Cluster({
     member: { checkOpen: () => {} }, node, options: resolveJoinOptions(), leave: run, destroy: run, admin: { transfer: run }
   } as unknown as ClusterHost)
@@ -22,7 +22,7 @@ async function begin (cluster: Cluster, call: typeof CALLS[number], signal?: Abo
   await (call === 'transferLeadership' ? cluster[call](undefined, { signal }) : cluster[call]({ signal }))
 }
 
-it.each(['destroy', 'transferLeadership'] as const)('%s waits for a turn, which a stuck call gives up, and obeys its signal meanwhile', async call => {
+it.each(CALLS)('%s waits for a turn, which a stuck call gives up, and obeys its signal meanwhile', async call => {
   const { clock, stuck, clusterOf } = stuckNode()
   for (let i = 0; i < 3; i++) void begin(clusterOf(), call)
   const stop = new AbortController()
@@ -35,7 +35,7 @@ it.each(['destroy', 'transferLeadership'] as const)('%s waits for a turn, which 
   expect(stuck).toHaveBeenCalledTimes(3)
 })
 
-it.each(CALLS)('%s gets the next turn, although a crowd of stuck calls waits', async call => {
+it.each(CALLS)('%s gets one of the next two turns, although a crowd of stuck calls waits', async call => {
   const { clock, clusterOf } = stuckNode()
   for (let i = 0; i < 100; i++) void begin(clusterOf(), call)
   await clock.advance(2_500)
@@ -45,19 +45,25 @@ it.each(CALLS)('%s gets the next turn, although a crowd of stuck calls waits', a
   expect(healthy).toHaveBeenCalledOnce()
 })
 
-it('leave stops waiting for a turn when its signal aborts, so that a forced one still happens', async () => {
+it.each(CALLS)('%s gets a turn, although newer calls come faster than turns', async call => {
+  const { clock, clusterOf } = stuckNode()
+  const healthy = vi.fn(async () => {})
+  for (let i = 0; i < 2; i++) void begin(clusterOf(), call)
+  void begin(clusterOf(healthy), call)
+  for (let i = 0; i < 20; i++) {
+    void begin(clusterOf(), call)
+    await clock.advance(100)
+  }
+  expect(healthy).toHaveBeenCalledOnce()
+})
+
+it('a forced leave with a signal asks its group at once, and one without a signal waits for a turn', async () => {
   const { clock, stuck, clusterOf } = stuckNode()
-  for (let i = 0; i < 3; i++) void clusterOf().leave()
-  const stop = new AbortController()
-  const leave = vi.fn(async () => {})
-  const leaving = clusterOf(leave).leave({ force: true, signal: stop.signal })
+  for (let i = 0; i < 3; i++) void clusterOf().leave({ force: true })
   await clock.advance(0)
-  expect([stuck.mock.calls.length, leave.mock.calls.length]).toEqual([2, 0])
-  stop.abort()
-  await leaving
-  await clock.advance(1_000)
-  expect(leave).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ force: true, signal: stop.signal }))
-  expect(stuck).toHaveBeenCalledTimes(3)
+  expect(stuck).toHaveBeenCalledTimes(2)
+  for (let i = 0; i < 10; i++) void clusterOf().leave({ force: true, signal: new AbortController().signal })
+  expect(stuck).toHaveBeenCalledTimes(12)
 })
 
 it('leave that fails in its turn is not begun again', async () => {
