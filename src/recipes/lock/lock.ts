@@ -1,10 +1,9 @@
-import { messageOf } from '../../errors.js'
 import { checkOptions } from '../../base/arguments.js'
 import { WaitQueue } from './wait-queue.js'
 import { ownPrefix } from '../shared/names.js'
 import { HeldTicket } from './ticket.js'
 import { takeIfFree, takeTurn } from './turns.js'
-import type { Held, Ticket } from './ticket.js'
+import type { Held } from './ticket.js'
 import type { TurnRequest, TurnOptions } from './turns.js'
 import type { LeaseOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -20,8 +19,6 @@ export interface Lock extends Held {
 
 /** A lock has a single holder, whose ticket needs no value. */
 const TURN: TurnRequest = { value: new Uint8Array(0), permits: 1 }
-/** After a longer wait than this many ms, the holder records when its turn came. A shorter wait counts as part of the hold. */
-const LONG_WAIT_MS = 5_000
 
 /**
  * Waits for its turn, then holds the lock until it is released or its lease is lost. First come, first served. The token is the revision at
@@ -29,17 +26,7 @@ const LONG_WAIT_MS = 5_000
  */
 export async function lock (context: RecipeContext, name: string, options: LockOptions = {}): Promise<Lock> {
   checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a lock')
-  const askedAt = context.clock.now()
-  const ticket = await takeTurn(context, waitQueueOf(context, name), TURN, options)
-  if (context.clock.now() - askedAt > LONG_WAIT_MS) recordTurn(context, ticket)
-  return new HeldTicket(context, name, ticket)
-}
-
-/** Writes a ticket again, because operators see the time of its row as the start of the hold. The caller need not wait for that. */
-function recordTurn ({ kv, log }: RecipeContext, ticket: Ticket): void {
-  const fence = ticket.fence()
-  kv.txn({ compare: [fence], then: [{ type: 'set', key: fence.key, value: TURN.value, lease: ticket.lease.id }] })
-    .catch((error: unknown) => { log('%s counts as held since its wait began: %s', ticket.what, messageOf(error)) })
+  return new HeldTicket(context, name, await takeTurn(context, waitQueueOf(context, name), TURN, options))
 }
 
 /** Acquires the lock if nobody holds it or waits for it. Otherwise returns undefined. */

@@ -24,13 +24,17 @@ export function warnOfLongWait (context: RecipeContext, queue: WaitQueue, ticket
     const message = `a call has waited for a minute for ${ticket.label}, and goes on waiting`
     logFailure(context.log, { kind: 'lock', source: what, message, error: `${holder}. ${describeOwn(context, ticket)}` })
   }
-  const timer = context.clock.setTimer(QUIET_MS, () => {
+  const onTime = (): void => {
     const queues = reported.get(context) ?? new Set()
-    if (queues.has(what)) return
+    if (queues.has(what)) {
+      timer = context.clock.setTimer(QUIET_MS, onTime)
+      return
+    }
     reported.set(context, queues.add(what))
     ended = new AbortController()
     void warn(ended.signal)
-  })
+  }
+  let timer = context.clock.setTimer(QUIET_MS, onTime)
   return () => {
     timer.cancel()
     if (ended !== undefined) reported.get(context)?.delete(what)
@@ -57,7 +61,7 @@ function describeOwn ({ work }: RecipeContext, ticket: Ticket): string {
   const labels = new Set(work?.positions.filter(({ isSection, isLeaving }) => isSection && !isLeaving).map(({ label }) => label))
   const isOwn = labels.delete(ticket.label)
   const held = isOwn ? [ticket.label, ...labels] : [...labels]
-  const own = held.length === 0 ? 'This process holds no lock' : `This process holds ${listFirst(held, MAX_NAMED)}`
+  const own = held.length === 0 ? 'This node holds no lock' : `This node holds ${listFirst(held, MAX_NAMED)}`
   const advice = isOwn
     ? 'check that this call is not nested in that hold, and that each holder calls release()'
     : 'check that all processes take their locks in the same order, and release them'

@@ -1,4 +1,4 @@
-import { ClosedError, UnavailableError } from '../../errors.js'
+import { ClosedError, messageOf, UnavailableError } from '../../errors.js'
 import { giveUpOnError } from './ticket.js'
 import { warnOfLongWait } from './long-wait.js'
 import { LinkedSignal } from '../../base/async/signals.js'
@@ -21,6 +21,8 @@ export interface TurnOptions extends LeaseOptions {
 
 /** Minimum time to join the wait queue and read it. Even a caller with a short `wait` must be able to get a free lock. */
 const JOIN_TIMEOUT_MS = 10_000
+/** After a longer wait than this many ms, the holder records when its turn came. A shorter wait counts as part of the hold. */
+const LONG_WAIT_MS = 5_000
 
 /** `wait` is over because others were ahead. It has no `code` if the group has stopped responding since. */
 export class WaitOverError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
@@ -55,6 +57,7 @@ export async function takeTurn (
     return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
   })
   const joining = joinLimit?.signal ?? signal
+  const askedAt = clock.now()
   const position = await queue.enter(turn.value, turn, { ttl, signal: joining })
   const { ticket } = position
   const ahead = await giveUpOnError(ticket, joining, async () => await queue.inTheWay(position, turn, joining))
@@ -80,7 +83,16 @@ export async function takeTurn (
   } finally {
     endWarning?.()
   }
-  return await hold(context, queue, turn, ticket, { ttl, signal })
+  const held = await hold(context, queue, turn, ticket, { ttl, signal })
+  if (!queue.isRole && clock.now() - askedAt > LONG_WAIT_MS) recordTurn(context, held, turn)
+  return held
+}
+
+/** Writes a ticket again, because operators see the time of its row as the start of the hold. The caller need not wait for that. */
+function recordTurn ({ kv, log }: RecipeContext, ticket: Ticket, { value }: TurnRequest): void {
+  const fence = ticket.fence()
+  kv.txn({ compare: [fence], then: [{ type: 'set', key: fence.key, value, lease: ticket.lease.id }] })
+    .catch((error: unknown) => { log('%s counts as held since its wait began: %s', ticket.what, messageOf(error)) })
 }
 
 /** Adds the handle's grace to a ticket whose turn has come. A waiter has none, because its death would block the others for that long. */

@@ -51,7 +51,23 @@ it('a hundred waiters for a permit read the holders once and warn once, and a la
     await world.advance(2_000)
     expect([warnings.length, waiter.sent.get('leaseStatus')]).toEqual([round, round])
   }
-  expect(warnings[0]).toMatch(/the semaphore "s".*oldest of its 2 holders.*length of 100\. This process holds no lock/)
+  expect(warnings[0]).toMatch(/the semaphore "s".*oldest of its 2 holders.*length of 100\. This node holds no lock/)
+})
+
+it.each([1, 2])('the holder of one of %i permits counts from its turn, and a call that is still stuck after that warns too', async permits => {
+  const [holder, waiter] = [process(), process()]
+  const held = await world.run(Promise.all(Array.from({ length: permits }, async () => await holder.semaphore('s', permits).acquire())))
+  for (let i = 0; i <= permits; i++) {
+    leave(waiter.semaphore('s', permits).acquire())
+    await world.advance(1_000)
+  }
+  await world.advance(600_000)
+  expect(warnings).toHaveLength(1)
+  const turnAt = world.clock.wall()
+  await world.run(Promise.all(held.map(async permit => { await permit.release() })))
+  await world.advance(600_000)
+  expect(warnings).toHaveLength(2)
+  expect(Date.parse(/since (\S+Z)/.exec(warnings[1])![1])).toBeCloseTo(turnAt, -4)
 })
 
 it('warns without the holder if that cannot be read', async () => {
