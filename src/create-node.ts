@@ -28,7 +28,7 @@ import { resolveNodeLimits } from './api/node-limits.js'
 import { NodeLogger, withLogger } from './node/service/node-logger.js'
 import { isUnlisted } from './net/peers/unknown-node.js'
 import { checkGrace } from './node/service/end-work.js'
-import { describeSlowClose, slowStopMs } from './node/service/slow-stop.js'
+import { slowStopMs } from './node/service/slow-stop.js'
 import { NodeBase } from './node/service/node-base.js'
 import { createPool } from './pool/pool.js'
 import { poolPorts } from './node/service/pool-ports.js'
@@ -319,6 +319,8 @@ export class InProcessNode extends NodeBase implements RaftNode {
     return this.raft
   }
 
+  protected get hasPools (): boolean { return this.raft.pools.byName.size > 0 }
+
   protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
     this.raft.announceStop()
     await (leave ? this.#leaveAndStop(onProgress) : this.#stopAndWarn(false))
@@ -335,7 +337,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
   }
 
   async #stopAndWarn (leave: boolean): Promise<void> {
-    const warn = (): void => { this.#logger.warn(describeSlowClose(this.raft.isDiskStalled), 'stop') }
+    const warn = (): void => { this.warnOfSlowStop(this.raft.isDiskStalled) }
     // Closing the control socket deletes a file on the main thread. A stalled disk may block that, and then no timer fires.
     const notice = this.raft.isDiskStalled ? undefined : systemClock.setTimer(slowStopMs(checkGrace({})), warn)
     if (notice === undefined) warn()

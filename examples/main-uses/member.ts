@@ -20,8 +20,8 @@ await jobs.cron.run('report', async ({ tick }) => {
 })
 
 // 3. Locks. One member at a time takes the next invoice number.
-async function writeInvoice (signal: AbortSignal): Promise<void> {
-  await using lock = await jobs.lock('invoices', { ttl: '5s', signal })
+async function writeInvoice (): Promise<void> {
+  await using lock = await jobs.lock('invoices', { ttl: '5s' })
   const number = Number(await jobs.getText('last-invoice') ?? 0) + 1
   await sleep(500) // the work
   // The fence refuses the write if this process has lost the lock, for example during a long pause.
@@ -29,10 +29,8 @@ async function writeInvoice (signal: AbortSignal): Promise<void> {
   if (succeeded) console.log(`${name} writes invoice ${number} with token ${lock.token}`)
 }
 
-const stop = new AbortController()
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => { stop.abort() })
-while (!stop.signal.aborted) {
-  await writeInvoice(stop.signal).catch((error: Error) => { if (!stop.signal.aborted) console.error(`${name}: ${error.message}`) })
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => { void node.shutdown({ grace: '2s' }) }) // finishes the running work
+while (!node.raft.isDraining) {
+  await writeInvoice().catch((error: Error) => { if (!node.raft.isDraining) console.error(`${name}: ${error.message}`) })
   await sleep(500)
 }
-await node.shutdown({ grace: '2s' })

@@ -3,6 +3,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
+import { defer } from '../../src/base/async/deferred.js'
 import { generateEncryptionKey } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { runCli } from '../support/cli-process.js'
@@ -87,6 +88,51 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     expect(warning.split(/\. /)).toEqual([expect.stringContaining('start the missing voters'), expect.stringMatching(/lost-majority\.md$/)])
     await again.stop()
     await waiting
+  })
+
+  it('does not say that it gives up a lock while the grace of an earlier drain lasts', async () => {
+    await using nodes = await Nodes.create()
+    const lines: string[] = []
+    const node = await nodes.add(kind, 'a', { logger: keepingWarnings(lines) })
+    const lock = await (await node.join(SHOP, ALONE)).lock('l')
+    const stopping = Promise.all([node.raft.drain({ grace: '1m' }), node.shutdown({ grace: 0 })])
+    const warning = await vi.waitUntil(() => lines.find(line => line.includes('The stop of this node')), WAIT)
+    expect([warning, lock.signal.aborted]).toEqual([expect.stringMatching(/grace of an earlier call/), false])
+    await lock.release()
+    await stopping
+  })
+
+  it('says that a slow stop waits for the worker of a pool', async () => {
+    await using nodes = await Nodes.create()
+    const [lines, started, end] = [[] as string[], defer(), defer()]
+    const node = await nodes.add(kind, 'a', { logger: keepingWarnings(lines) })
+    const pool = await node.pool('/raft/pool', { replicas: 1, directory: ALONE })
+    await pool.open('t')
+    await pool.work('deaf', async () => {
+      started.resolve()
+      await end.promise
+    }, { grace: '1m' })
+    await started.promise
+    const stopping = node.shutdown({ grace: 0 })
+    const warning = await vi.waitUntil(() => lines.find(line => line.includes('The stop of this node')), WAIT)
+    end.resolve()
+    await stopping
+    expect(warning).toContain('workers of its pools')
+  })
+
+  it('says that a slow stop waits for its groups to let it leave', async () => {
+    await using nodes = await Nodes.create()
+    const lines: string[] = []
+    const [a, b] = [await nodes.add(kind, 'a', { logger: keepingWarnings(lines) }), await nodes.add(kind, 'b')]
+    const [shop] = await Promise.all([a, b].map(async node => await node.join(SHOP, expecting(2))))
+    await shop.set('a', '1')
+    await b.stop()
+    await vi.waitUntil(() => shop.leader() === undefined, WAIT)
+    const stopping = messageOf(async () => { await a.stop({ leave: true }) })
+    const warning = await vi.waitUntil(() => lines.find(line => line.includes('The stop of this node')), WAIT)
+    await (await nodes.add(kind, 'b')).join(SHOP, expecting(2))
+    await stopping
+    expect(warning).toContain('to let it leave. Keep its disk')
   })
 
   it('does not blame the program for a lock whose release the group has not confirmed', async () => {

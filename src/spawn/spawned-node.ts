@@ -215,6 +215,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     return await ended
   }
 
+  protected get hasPools (): boolean { return this.#pools.byName.size > 0 }
+
   protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
     try {
       // Without a gateway, the stop must reach the child before later calls.

@@ -7,7 +7,7 @@ import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { MembershipError } from '../../errors.js'
 import { INTERNALS } from '../context/internals.js'
 import { checkGrace } from './end-work.js'
-import { describeSlowClose, describeSlowDrain, SLOW_LEAVE, slowStopMs } from './slow-stop.js'
+import { describeSlowDrain, describeSlowStop, slowStopMs } from './slow-stop.js'
 import type { Drained, Raft, RaftNodeEvents, ShutdownOptions, StopCheck, StopOptions } from '../../api/node.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { NodeInternals, WithInternals } from '../context/internals.js'
@@ -19,9 +19,12 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
   #stopped: Promise<void> | undefined
   /** Whether the first call of `stop` has asked to leave. */
   #leaves = false
-  #hasWarned = false
+  #isShuttingDown = false
+  #warning: string | undefined
 
   abstract get raft (): Pick<Raft, 'drain' | 'joined' | 'namespaces'> & WithInternals<NodeInternals>
+
+  protected abstract get hasPools (): boolean
 
   protected get isStopping (): boolean { return this.#stopped !== undefined }
 
@@ -49,24 +52,30 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
     checkOptions(options, ['grace', 'leave', 'onProgress'], 'the options of shutdown')
     const { onProgress } = checkReady({ onProgress: options.onProgress })
     const leave = checkBoolean(options.leave, false, 'leave')
-    const notice = systemClock.setTimer(slowStopMs(checkGrace(options)), () => { this.#warnOfSlowShutdown() })
+    const warnsInMs = slowStopMs(checkGrace(options))
+    // Each signal to the process may call `shutdown`, and only the grace of the first call counts.
+    const notice = this.#isShuttingDown ? undefined : systemClock.setTimer(warnsInMs, () => { this.#warnOfSlowShutdown() })
+    this.#isShuttingDown = true
     try {
       const drained = await this.raft.drain({ grace: options.grace })
       await this.stop({ leave, onProgress })
       return drained
     } finally {
-      notice.cancel()
+      notice?.cancel()
     }
   }
 
-  /** Warns only once, because each signal to the process may call `shutdown`. */
   #warnOfSlowShutdown (): void {
-    if (this.#hasWarned) return
-    this.#hasWarned = true
     const { raft } = this
-    const { warn, work } = raft[INTERNALS]
-    if (!this.isStopping) warn(describeSlowDrain(work(), raft), 'stop')
-    else warn(this.#leaves ? SLOW_LEAVE : describeSlowClose(false), 'stop')
+    if (this.isStopping) this.warnOfSlowStop(false)
+    else raft[INTERNALS].warn(describeSlowDrain(raft[INTERNALS].work(), raft), 'stop')
+  }
+
+  /** Both `shutdown` and the stop itself have a timer for this, so the same words are not repeated. */
+  protected warnOfSlowStop (isDiskStalled: boolean): void {
+    const warning = describeSlowStop({ isDiskStalled, leaves: this.#leaves, hasPools: this.hasPools })
+    if (warning !== this.#warning) this.raft[INTERNALS].warn(warning, 'stop')
+    this.#warning = warning
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }

@@ -9,15 +9,18 @@ const WAITS = 'The stop of this node waits for'
 /** Returns the time after which a stop with this grace time warns, in ms. */
 export const slowStopMs = (graceMs: number): number => graceMs + 2_000
 
-export function describeSlowClose (isStalled: boolean): string {
-  const cause = isStalled ? 'its disk, which does not finish a write' : 'its groups to close, and for its disk to finish the last writes'
-  return `${WAITS} ${cause}. Killing the process loses no acknowledged write`
+/** Describes a stop that is past its drain. */
+export function describeSlowStop (facts: { isDiskStalled: boolean, leaves: boolean, hasPools: boolean }): string {
+  const harmless = 'Killing the process loses no acknowledged write'
+  if (facts.isDiskStalled) return `${WAITS} its disk, which does not finish a write. ${harmless}`
+  if (facts.leaves) return `${WAITS} its groups to let it leave. Keep its disk until the stop has ended`
+  const workers = facts.hasPools ? 'any workers of its pools to end within their own grace, for ' : ''
+  return `${WAITS} ${workers}its groups to close, and for its disk to finish the last writes. ${harmless}`
 }
 
-export const SLOW_LEAVE = `${WAITS} its groups to let it leave. Keep its disk until the stop has ended`
-
-/** Describes a drain whose grace time is over. All its waits have limits. */
+/** Describes a drain that outlasts the grace time of `shutdown`. All its waits have limits. */
 export function describeSlowDrain (work: RunningWork, raft: Pick<Raft, 'joined' | 'namespaces'>): string {
+  if (!work.isClosed) return `${WAITS} its handlers and locks, which still have the longer grace of an earlier call of drain`
   const leaderless = raft.namespaces().filter(namespace => raft.joined(namespace)?.leader() === undefined)
   const named = `${leaderless.slice(0, MAX_NAMED).join(', ')}${leaderless.length > MAX_NAMED ? ' and others' : ''}`
   const trouble = leaderless.length === 0 ? '' : `, and there is no leader of ${named}`
