@@ -65,7 +65,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/, or with the option clusterId/g, ''],
   [/ \(option (?:encoding|ignoreFields|format|backup)\)/g, ''],
   // The flag --leave of start gives this message too, and has no --force.
-  [/(?<=, )or leave with force\b/g, 'or run "raftmesh leave NS --force" while this node runs,'],
+  [/(?<=, )or leave with force\b(?: \(option of leave and leaveAll\))?/g, 'or run "raftmesh leave NS --force" while this node runs,'],
   [/(?<=, )or use force\b/g, 'or use --force', 'or use force=true (for PUT, "force": true in the body)'],
   [/(?<=, )((?:or )?delete it with) force\b/g, '$1 --force', '$1 force=true'],
   // Older nodes advise to delete the data directory, which holds the other namespaces too.

@@ -99,8 +99,8 @@ export class ServedNamespaces {
     if (left.length === 0) return
     this.#hasWarned = true
     internalsOf(raft).warn(`The dashboard and the HTTP API leave out ${listFirst(left, MAX_NAMED)}, because callers over ` +
-      'HTTP would not need the encryptionKey. To serve them, give serveHttp() or gateway() a secret, and name them in the option ' +
-      'namespaces, or pools in the option pools', 'dashboard')
+      'HTTP would not need the encryptionKey. To serve them, give serveHttp() or gateway() a secret, and name all that it should serve, ' +
+      'also those without a key: in the option namespaces, or pools in the option pools', 'dashboard')
   }
 
   noteStop (): void { this.#isStopping = true }

@@ -12,7 +12,7 @@ const CLEAR_ZONES = /^(UTC|UCT|GMT|[CEMW]ET|PRC|ROC|ROK|JST)$/i
 /** An IANA name, also with a misspelt city. */
 const ZONE_NAME = /^(UTC|GMT|(Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Canada|Etc|Europe|Indian|Pacific|US)\/\S+)$/i
 /** An abbreviation or an offset. Either may stand for another zone than its writer means. */
-const ZONE_SHORTHAND = /^((?!GMT)[A-Z]{2,4}T|(GMT|UTC)[+-]\d.*|[+-]\d\d:?\d\d)$/
+const ZONE_SHORTHAND = /^((?!GMT)[A-Z]{2,4}T|MSK|(GMT|UTC)[+-]\d.*|[+-]\d\d:?\d\d)$/
 
 /** Returns a warning if a schedule seems to come from another tool, in which it has another meaning. */
 export function dialectWarning (expression: string, timeZone: string): string | undefined {
@@ -33,13 +33,13 @@ export function adviceForAws (expression: string): string | undefined {
 }
 
 /** Returns what to write instead of an expression that contains its time zone, or undefined if it has none. */
-export function adviceForZone (expression: string): string | undefined {
+export function adviceForZone (expression: string, isZone: (name: string) => boolean): string | undefined {
   const fields = fieldsOf(expression)
   const named = /^(?:CRON_)?TZ=["']?([^"']*)/i.exec(fields[0])?.[1]
-  const last = (fields.at(-1) as string).replace(/^\((.*)\)$/, '$1')
+  const last = (fields.at(-1) as string).replace(/^(?:[([]|(?:CRON_)?TZ=["']?)(.*?)[)\]"']?$/i, '$1')
   // The fifth field may be a day, such as SAT.
   const isLast = fields.length > (fields[0].startsWith('@') ? 1 : 5) && !DAYS.includes(last)
-  if (named === undefined && !(isLast && (ZONE_NAME.test(last) || ZONE_SHORTHAND.test(last)))) return undefined
+  if (named === undefined && !(isLast && (ZONE_NAME.test(last) || ZONE_SHORTHAND.test(last) || isZone(last)))) return undefined
   const [rest, zone] = named === undefined ? [fields.slice(0, -1), last] : [fields.slice(1), named]
   const value = ZONE_SHORTHAND.test(zone) ? 'the IANA name of the zone, such as Europe/Paris' : quote(zone)
   return `the time zone is no part of it. Write ${quote(rest.join(' '))}, and set timeZone to ${value}`

@@ -92,7 +92,7 @@ export function checkCron (expression: string, timeZone: string): void {
     throw new TooLargeError(`The schedule has ${length} characters, at most ${MAX_SCHEDULE_LENGTH} are allowed: shorten it`)
   }
   const notCron = (advice: string, options?: ErrorOptions): InvalidArgumentError => {
-    const ofZone = adviceForZone(expression)
+    const ofZone = adviceForZone(expression, isTimeZone)
     // The command line prints the cause too, and the parser calls a zone illegal characters.
     const kept = ofZone === undefined ? options : undefined
     return new InvalidArgumentError(`${quote(expression)} is not a cron expression: ${ofZone ?? advice}`, kept)

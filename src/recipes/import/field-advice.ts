@@ -1,9 +1,10 @@
 import { quote } from '../../base/arguments.js'
 
 /** Names such as `base64`, `isBase64Encoded`, `content-encoding`, `value_b64` or `compressed`. */
-const ENCODING_NAME = /base_?(16|32|58|64|85)|b64|encod|codec|charset|compress|gzip|zipped|encrypt|cipher|hex$|binary|^(is_?)?enc$/i
+const ENCODING_NAME =
+  /base_?(16|32|58|64|85)|b64|encod|codec|charset|compress|gzip|zipped|encrypt|cipher|hex$|binary|^is_?bytes$|^(is_?)?enc$/i
 /** The JSON text of a value that names an encoding. It marks a field with a vague name, such as `type` or `format`. */
-const ENCODING_VALUE = /^"(base[ _-]?(16|32|58|64|85)[\w-]*|b64|hex|binary|bytes|gzip|deflate|zlib|zstd|brotli|snappy|lz4)"$/i
+const ENCODING_VALUE = /^"(base[ _-]?(16|32|58|64|85)[\w-]*|b64[\w-]*|hex|binary|bytes|gzip|deflate|zlib|zstd|brotli|snappy|lz4)"$/i
 /** A JSON text that names an encoding in a nested field, or as the parameter of a media type. */
 const ENCODING_WITHIN = /^[[{].*(encoding"|"(base[ _-]?64|b64|hex|gzip)")|;\s*base64\b/is
 /** The JSON text of a value which says that its entry is not encoded. */
@@ -33,7 +34,10 @@ export function fieldAdvice (name: string, source: string, isPlain: boolean): st
       (isPlain ? '' : ', and use --format plain (option format)')
   }
   const consequence = CONSEQUENCES.find(([pattern]) => pattern.test(name))?.[1]
-  return `remove it, or leave it out with --ignore-field${shellValue(quote(name).slice(1, -1))} (option ignoreFields)` +
+  // A type of "string" in this entry suggests other types in later ones.
+  const isType = /^"[a-z]/i.test(source) && NOT_ENCODED.test(source)
+  const condition = isType ? `if it names an encoding in a later entry, ${DECODE}. Otherwise ` : ''
+  return `${condition}remove it, or leave it out with --ignore-field${shellValue(quote(name).slice(1, -1))} (option ignoreFields)` +
     (consequence === undefined ? '' : `. ${consequence}`)
 }
 

@@ -42,13 +42,17 @@ describe('cron expressions', () => {
     ['0 9 * * * Europe/Paris', '0 9 * * *', 'Europe/Paris'],
     ['0 0 9 * * MON UTC', '0 0 9 * * MON', 'UTC'],
     ['0 9 * * * (Europe/Paris)', '0 9 * * *', 'Europe/Paris'],
+    ['0 9 * * * [Europe/Paris]', '0 9 * * *', 'Europe/Paris'],
+    ['0 9 * * * TZ=Europe/Paris', '0 9 * * *', 'Europe/Paris'],
+    ['0 9 * * * Brazil/East', '0 9 * * *', 'Brazil/East'],
+    ['0 9 * * * Japan', '0 9 * * *', 'Japan'],
     ['0 9 * * * Europe/Pariss', '0 9 * * *', 'Europe/Pariss']
   ])('refuse %s, and say how to give its time zone', (expression, rest, zone) => {
     expect(() => { checkCron(expression, 'UTC') }).toThrow(`Write "${rest}", and set timeZone to "${zone}"`)
     expect(() => { checkCron(rest, 'UTC') }).not.toThrow()
   })
 
-  it.each(['CEST', 'BST', 'GMT+2', '+02:00'])('refuse a last field %s, and ask for the name of the zone', zone => {
+  it.each(['CEST', 'BST', 'MSK', 'GMT+2', '+02:00'])('refuse a last field %s, and ask for the name of the zone', zone => {
     expect(() => { checkCron(`0 9 * * * ${zone}`, 'UTC') }).toThrow('Write "0 9 * * *", and set timeZone to the IANA name')
   })
 

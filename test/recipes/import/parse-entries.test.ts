@@ -177,7 +177,7 @@ describe('advice', () => {
     { base64: true }, { base64: false }, { isBase64Encoded: true }, { b64: 1 }, { encoding: 'base64' }, { encoding: 'utf8' }, { enc: 'x' },
     { 'Content-Encoding': 'br' }, { key_encoding: 'hex' }, { value_base64: 'Mg==' }, { binary: true }, { hex: true }, { compressed: true },
     { encrypted: true }, { charset: 'latin1' }, { type: 'base64' }, { format: 'HEX' }, { value_hex: true }, { isBinaryData: true },
-    { meta: { encoding: 'base64' } }, { type: 'application/octet-stream;base64' }
+    { meta: { encoding: 'base64' } }, { type: 'application/octet-stream;base64' }, { isBytes: true }, { format: 'b64url' }
   ])('never leaves out %j, which says how an entry is encoded', async fields => {
     const entry = { key: 'a', value: base64('one'), ...fields }
     const files = [[entry], [[entry]], [{ rows: [entry] }], [{ ...fields, rows: [] }], [[{ ...entry, flags: 0 }]], [{ kvs: [{ ...kvs[0], ...fields }] }]]
@@ -186,6 +186,11 @@ describe('advice', () => {
       expect(message).toContain('rename "value" to "valueBase64"')
       expect(message).not.toMatch(/ignore/i)
     }
+  })
+
+  it('asks about later entries before it leaves out a type of text', async () => {
+    expect(await refusalOf(rowWith({ type: 'string' }))).toMatch(/if it names an encoding in a later entry, rename .* Otherwise .*--ignore-field type/)
+    expect(await refusalOf(rowWith({ type: 'user' }))).not.toContain('encoding')
   })
 
   it('stores the decoded value once it is followed', async () => {

@@ -50,6 +50,7 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
     const stranded = parts.membership?.stranded
     if (stranded !== undefined) throw new NoLeaderError(`This node cannot leave ${namespace}. ${stranded}`, { cause: error })
     throw new NoLeaderError(`This node cannot leave ${namespace}, as the group has no leader: most of its voters may be out of reach. ` +
-      'Start them, or leave with force and accept that they may never form a majority again', { cause: error })
+      'Start them, or leave with force (option of leave and leaveAll) and accept that they may never form a majority again',
+    { cause: error })
   }
 }
