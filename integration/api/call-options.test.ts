@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNode, InvalidArgumentError, UnavailableError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
@@ -50,11 +51,18 @@ describe('the option barrier', () => {
   it.each([true, 20_000, '20s'])('%s makes every kind of read linearizable', async barrier => {
     for (const handle of [clusters[followers[0]], client]) {
       const options = { barrier, consistency: 'stale' } as const
-      expect(await handle.get('key', { barrier })).toHaveLength(7)
-      expect(await handle.getText('key', options)).toBe('"value"')
-      expect(await handle.getJson('key', options)).toBe('value')
-      expect(await handle.json().get('key', options)).toBe('value')
-      expect(await handle.keys({ prefix: 'key', ...options })).toEqual(['key'])
+      const reads = [
+        async (key: string) => JSON.parse(new TextDecoder().decode(await handle.get(key, { barrier }))),
+        async (key: string) => JSON.parse(await handle.getText(key, options) ?? 'null'),
+        async (key: string) => await handle.getJson(key, options),
+        async (key: string) => await handle.json().get(key, options),
+        async (key: string) => (await handle.keys({ prefix: key, ...options }))[0]
+      ]
+      for (const read of reads) {
+        const key = `written/${randomUUID()}`
+        await clusters.find(cluster => cluster.isLeader())!.set(key, JSON.stringify(key))
+        expect(await read(key)).toBe(key)
+      }
       expect((await handle.read('key', options)).age).toBe(0)
       expect((await handle.scan(options)).age).toBe(0)
     }

@@ -39,26 +39,26 @@ describe('Scheduler', () => {
   it('lets short work run at once while no step waits', () => {
     const node = new Node()
     for (const name of ['a', 'b']) {
-      expect(node.scheduler.serving(name).isOver).toBe(false)
+      expect(node.scheduler.serving(`/${name}`).isOver).toBe(false)
       node.work(name, ROUND_MS / 2)
     }
-    expect(node.scheduler.serving('c').isOver).toBe(true)
+    expect(node.scheduler.serving('/c').isOver).toBe(true)
   })
 
   it('gives a namespace one share, however many calls it has and however long their steps are', async () => {
     const node = new Node()
     const { scheduler } = node
     await Promise.all([
-      ...Array.from({ length: 16 }, async () => { await node.flood('many', scheduler.serving('many'), 900) }),
-      node.flood('long', scheduler.serving('long'), 900, 5),
-      node.flood('one', scheduler.serving('one'), 900)
+      ...Array.from({ length: 16 }, async () => { await node.flood('many', scheduler.serving('/many'), 900) }),
+      node.flood('long', scheduler.serving('/long'), 900, 5),
+      node.flood('one', scheduler.serving('/one'), 900)
     ])
     for (const name of ['many', 'long', 'one']) expect(Math.abs(node.used[name] - 300), name).toBeLessThan(15)
   })
 
   it('keeps rounds short, and gives work that is alone all of each', async () => {
     const node = new Node()
-    await node.flood('a', node.scheduler.upkeep('a'), 300)
+    await node.flood('a', node.scheduler.upkeep('/a'), 300)
     expect(node.longestRound).toBeLessThanOrEqual(ROUND_MS + STEP_MS)
     expect(node.rounds.length).toBeLessThanOrEqual(300 / ROUND_MS + 1)
   })
@@ -75,7 +75,7 @@ describe('Scheduler', () => {
         rounds++
         fire()
       })
-    }, { isInApplication }).serving('a')
+    }, { isInApplication }).serving('/a')
     for (let used = 0; used < 100 * stepsMs; used++) {
       await share.turn()
       time++
@@ -85,7 +85,7 @@ describe('Scheduler', () => {
 
   it('charges a step with its promise reactions', async () => {
     const node = new Node()
-    const share = node.scheduler.serving('late')
+    const share = node.scheduler.serving('/late')
     const late = async (): Promise<void> => {
       while (node.time < 600) {
         await share.turn()
@@ -94,17 +94,17 @@ describe('Scheduler', () => {
         node.work('late', 3)
       }
     }
-    await Promise.all([late(), node.flood('plain', node.scheduler.serving('plain'), 600)])
+    await Promise.all([late(), node.flood('plain', node.scheduler.serving('/plain'), 600)])
     expect(Math.abs(node.used.late - node.used.plain)).toBeLessThan(15)
   })
 
   it('serves a quiet namespace before those that have waited behind their own work', async () => {
     const node = new Node()
-    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`busy ${i}`), 600) })
+    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`/busy ${i}`), 600) })
     const waits: number[] = []
     while (node.time < 500) {
       const since = node.time
-      await node.scheduler.serving('quiet').turn()
+      await node.scheduler.serving('/quiet').turn()
       waits.push(node.time - since)
       node.work('quiet', 0.01)
       await new Promise(resolve => { setImmediate(resolve) })
@@ -115,8 +115,8 @@ describe('Scheduler', () => {
 
   it('does not make a namespace wait for long after the process has stalled in its step', async () => {
     const node = new Node()
-    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`busy ${i}`), 1_200) })
-    const share = node.scheduler.serving('quiet')
+    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`/busy ${i}`), 1_200) })
+    const share = node.scheduler.serving('/quiet')
     await share.turn()
     node.work('stall', 100)
     const since = node.time
@@ -197,9 +197,9 @@ describe('Scheduler', () => {
 
   it('gives no credit for idleness', async () => {
     const node = new Node()
-    const early = ['a', 'b'].map(async name => { await node.flood(name, node.scheduler.serving(name), 900) })
+    const early = ['/a', '/b'].map(async name => { await node.flood(name, node.scheduler.serving(name), 900) })
     while (node.time < 600) await new Promise(resolve => { setImmediate(resolve) })
-    await Promise.all([...early, node.flood('late', node.scheduler.serving('late'), 900)])
+    await Promise.all([...early, node.flood('late', node.scheduler.serving('/late'), 900)])
     expect(Math.abs(node.used.late - 100)).toBeLessThan(10)
   })
 
@@ -207,23 +207,23 @@ describe('Scheduler', () => {
     const node = new Node()
     const { scheduler } = node
     await Promise.all([
-      ...Array.from({ length: servings }, async (_, i) => { await node.flood('serving', scheduler.serving(`${i}`), 800) }),
-      ...Array.from({ length: upkeeps }, async (_, i) => { await node.flood('upkeep', scheduler.upkeep(`${i}`), 800) })
+      ...Array.from({ length: servings }, async (_, i) => { await node.flood('serving', scheduler.serving(`/${i}`), 800) }),
+      ...Array.from({ length: upkeeps }, async (_, i) => { await node.flood('upkeep', scheduler.upkeep(`/${i}`), 800) })
     ])
     expect(Math.abs(node.used.upkeep - 200)).toBeLessThan(15)
   })
 
   it('counts the upkeep of the promoted namespace as serving', async () => {
     const node = new Node()
-    node.scheduler.promote('0')
-    await Promise.all(Array.from({ length: 8 }, async (_, i) => { await node.flood(`${i}`, node.scheduler.upkeep(`${i}`), 800) }))
+    node.scheduler.promote('/0')
+    await Promise.all(Array.from({ length: 8 }, async (_, i) => { await node.flood(`${i}`, node.scheduler.upkeep(`/${i}`), 800) }))
     expect(Math.abs(node.used[0] - 600)).toBeLessThan(15)
   })
 
   it('runs control first in each round, and the steps of a share in their order', async () => {
     const { scheduler } = new Node()
     const order: string[] = []
-    const share = scheduler.serving('a')
+    const share = scheduler.serving('/a')
     share.run(() => order.push('first'))
     const second = share.turn().then(() => order.push('second'))
     share.run(() => order.push('third'))
@@ -242,7 +242,7 @@ describe('Scheduler', () => {
       if (!isDone) node.scheduler.control(control)
     }
     node.scheduler.control(control)
-    await node.flood('a', node.scheduler.serving('a'), 300)
+    await node.flood('a', node.scheduler.serving('/a'), 300)
     isDone = true
     expect(node.used.a).toBeGreaterThan(120)
   })
