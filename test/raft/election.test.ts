@@ -501,6 +501,19 @@ describe('a closed connection to the leader', () => {
 })
 
 describe('with lease reads on', () => {
+  it('a voter that has got only an append refuses votes too, so a lease outlasts the commit of new members', () => {
+    const n = node('c', ABC, { leaseReads: true, random: () => 0.9 })
+    n.step({ type: 'append', from: 'a', to: 'c', term: 2, prevIndex: 1, prevTerm: 1, entries: [], commit: 1 })
+    const grants = (): boolean => {
+      n.step(vote('b', 'c', 3))
+      return ofType(n.take(), 'vote-reply').some(m => m.granted)
+    }
+    n.tick(9)
+    expect(grants()).toBe(false)
+    n.tick(1)
+    expect(grants()).toBe(true)
+  })
+
   it('a restarted voter refuses votes until an earlier lease has surely ended', () => {
     const state = founded(ABC, [], [], { hardState: { term: 2, commit: 1 } })
     const n = new Node(options('c', { leaseReads: true }), state)

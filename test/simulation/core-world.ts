@@ -131,6 +131,7 @@ export class CoreWorld implements Surroundings, WorldView {
     if (node === undefined) throw new Error(`a message to ${message.to}, who does not exist`)
     node.with(raft => {
       this.trace(() => `  deliver ${show(message)}`)
+      for (const oracle of this.oracles) oracle.received(node, message)
       raft.step(this.saboteur.distort(message, node))
     })
   }

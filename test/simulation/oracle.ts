@@ -59,6 +59,8 @@ export abstract class Oracle {
   stored (_node: NodeView, _write: StorageWrite): void {}
   /** The node sends a message. */
   sent (_node: NodeView, _message: Message): void {}
+  /** The node gets a message, which is the object that was sent. */
+  received (_node: NodeView, _message: Message): void {}
   applied (_node: NodeView, _entry: Entry): void {}
   installed (_node: NodeView, _meta: SnapshotMeta): void {}
   acknowledged (_node: NodeView, _write: Write): void {}

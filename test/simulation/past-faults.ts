@@ -10,6 +10,8 @@ export interface PastFault {
  * the sources can change the events of a seed, so a fault in the product needs a test of its own too.
  */
 export const pastFaults: readonly PastFault[] = [
+  { suite: 'core', seed: 1_758_920_585, fault: 'An oracle expected a leader to step down while very late replies still reached it' },
+  { suite: 'reads', seed: 1_758_919_356, fault: 'An oracle rejected a lease that had begun two configurations earlier' },
   { suite: 'nodes', seed: 75, fault: 'A founder whose store had failed started an election from a timer, which ended the process' },
   { suite: 'nodes', seed: 703, fault: 'A removed member asked only the leader of another group with the same name' },
   { suite: 'nodes', seed: 832, fault: 'A follower that had more entries than its leader knew of was offered a snapshot for ever' },

@@ -8,6 +8,8 @@ interface Answer { readonly at: number, readonly roundBeganAt: number }
 class Leadership {
   /** The start of each round of heartbeats. */
   readonly rounds = new Map<number, number>()
+  /** The configuration at the start of each round. */
+  readonly configurations: Array<{ at: number, configuration: Configuration }> = []
   /** The last response of each member. */
   readonly answers = new Map<MemberId, Answer>()
   /** When the leader first told another member to campaign. That message may arrive at any later time, so no lease holds after it. */
@@ -34,8 +36,10 @@ export class ConfirmedReads extends Oracle {
     const { to, term } = message
     switch (message.type) {
       case 'heartbeat': {
-        const { rounds } = this.leadershipOf(node.id, term)
-        if (!rounds.has(message.read)) rounds.set(message.read, now)
+        const { rounds, configurations } = this.leadershipOf(node.id, term)
+        if (rounds.has(message.read)) break
+        rounds.set(message.read, now)
+        configurations.push(...node.image.configurations().slice(-1).map(({ configuration }) => ({ at: now, configuration })))
         break
       }
       case 'heartbeat-reply': {
@@ -76,13 +80,16 @@ export class ConfirmedReads extends Oracle {
   }
 
   private checkOwnRead (leader: NodeView, term: number, { lease, beganAt }: Read): void {
-    const { answers, yieldedAt } = this.leadershipOf(leader.id, term)
+    const { answers, configurations, yieldedAt } = this.leadershipOf(leader.id, term)
     const leaseMs = lease && beganAt <= yieldedAt ? this.world.leaseMs : undefined
     const confirms = (id: MemberId): boolean => {
       const answer = answers.get(id)
       return answer !== undefined && (answer.at >= beganAt || (leaseMs !== undefined && answer.roundBeganAt + leaseMs > beganAt))
     }
     if (hasQuorum(leader, confirms)) return
+    // A lease outlasts changes of the members. Each was committed by a majority that heard the leader later, and so refuses votes for longer.
+    const during = configurations.filter(({ at }) => leaseMs !== undefined && at + leaseMs > beganAt)
+    if (during.some(({ configuration }) => majorities(configuration, id => id === leader.id || confirms(id)))) return
     this.fail(`${leader.id}, leader of term ${term}, answers a ${lease ? 'lease ' : ''}read that began at ${beganAt}, ` +
       'and no quorum has confirmed that it still led')
   }
