@@ -23,6 +23,7 @@ export const pastFaults: readonly PastFault[] = [
   { suite: 'nodes', seed: 500_556, fault: 'The last checks did not wait for a removal that began before the healing' },
   { suite: 'nodes', seed: 701_058, fault: 'An oracle learned of a change later than reads did, and rejected a valid permit' },
   { suite: 'nodes', seed: 820_216, fault: 'The simulation wiped a disk during the removal of another voter, which no group survives' },
+  { suite: 'streams', seed: 1_760_328_378, fault: 'The last check asked a member that was behind for its history, in a loop without a pause' },
   { suite: 'floods', seed: 10, fault: 'An oracle blamed the flood for a transfer by the leader balancer' },
   { suite: 'operator', seed: 142, fault: 'A group stayed in the list of other groups after its merge, so its clients never followed' },
   { suite: 'operator', seed: 171, fault: 'A request that waited while its member gave way was served by the other group, which delivered a finished job again' }

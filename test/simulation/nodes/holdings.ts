@@ -1,4 +1,5 @@
 import { byteString } from '../../../src/base/bytes.js'
+import { UnavailableError } from '../../../src/errors.js'
 import { eventText, rowText } from './replay.js'
 import type { LogReplay } from './replay.js'
 import type { KvEvent, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
@@ -16,6 +17,7 @@ export interface Holdings {
   readonly history: ReadonlyArray<{ readonly revision: number, readonly event: KvEvent }>
 }
 
+/** Throws UnavailableError while the member is behind. */
 export async function holdingsOf (cluster: Cluster): Promise<Holdings> {
   const { rows, revision } = await rowsOf(cluster)
   let history: Array<{ revision: number, event: KvEvent }> = []
@@ -27,6 +29,9 @@ export async function holdingsOf (cluster: Cluster): Promise<Holdings> {
       position = { revision: from, skip: 0 }
       history = []
       continue
+    }
+    if (answer.changes.length === 0 && answer.next.revision === position.revision) {
+      throw new UnavailableError(`its history ends before revision ${position.revision}, and the leader has read the rows at ${revision} for it`)
     }
     history.push(...answer.changes.flatMap(({ revision, events }) => events.map(event => ({ revision, event }))))
     position = answer.next
