@@ -91,6 +91,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     super(logger.forComponent('raft:node'))
     // The methods that are fields.
     traceCalls(this)
+    logger.describePeer = peer => this.#describePeer(peer)
     this.#calls = new Calls(child.pipe, this.#applicationSide())
     child.onMessage = (message, lane) => { this.#calls.receive(message, lane) }
     child.onSilence = ms => { this.#calls.noteSilence(ms) }
@@ -347,6 +348,15 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       log: (level, line) => { this.logger.pass(level, line) },
       warning: (message, type, code) => { emitWarning(message, code, type) }
     }
+  }
+
+  /** The lines of recipes are written on this side, which knows the names of members only. */
+  #describePeer (peer: string): string {
+    for (const cluster of this.#joined.values()) {
+      const name = cluster.members().find(member => member.peer.toString() === peer)?.name
+      if (name !== undefined) return `${name} (${peer})`
+    }
+    return peer
   }
 
   #emit (id: number, type: string, detail: unknown): void {
