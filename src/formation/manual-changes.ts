@@ -61,9 +61,10 @@ export async function changeByHand (
       )
     }
     let why = 'another change of the members is in progress'
-    if (mayChange(status)) {
-      const liveMembers = steward.storing(await group.liveMembers())
-      const view = steward.view()
+    const liveMembers = mayChange(status) ? steward.storing(await group.liveMembers()) : undefined
+    const view = steward.view()
+    // A hand-over or another change may have begun during that check.
+    if (liveMembers !== undefined && mayChange(view.status)) {
       const outcome = planByHand({ ...view, liveMembers }, wanted, options)
       // A node that was invited and has joined is a member. Older callers expect success at this point, so the vote is a
       // request of its own (see `requestVote`).

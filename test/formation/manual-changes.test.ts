@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { NO_NODE_FACTS } from '../../src/base/group-safety.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { MembershipError } from '../../src/errors.js'
@@ -82,6 +82,21 @@ describe('removing a member manually', () => {
     await lead({ voters: ['A.1', 'B.1', 'C.1'], learners: ['D.1'] }, { knownFor: 500 })
     expect(await change([remove('B')])).toBe('done')
     expect(group.changes).toEqual([['remove B.1', 'add-voter D.1']])
+  })
+
+  it('waits for a hand-over that has begun while it checked who is alive', async () => {
+    await lead({ voters: ['A.1', 'B.1'] })
+    vi.spyOn(group, 'liveMembers').mockImplementationOnce(async () => {
+      group.shape = { ...group.shape, transferTarget: 'B.1' }
+      return new Set(['A.1', 'B.1'])
+    })
+    let changesMeanwhile: number | undefined
+    clock.setTimer(1_000, () => {
+      changesMeanwhile = group.changes.length
+      group.shape = { ...group.shape, transferTarget: undefined }
+    })
+    expect(await change([remove('B')])).toBe('done')
+    expect([changesMeanwhile, group.changes]).toEqual([0, [['remove B.1']]])
   })
 
   it('is refused, even with force, if the remaining voters could not commit it', async () => {
