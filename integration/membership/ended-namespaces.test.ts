@@ -9,6 +9,7 @@ import { promisify } from 'node:util'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { ClosedError } from '../../src/errors.js'
+import { NamespaceHost } from '../../src/node/member/namespace-host.js'
 import { MemberAdmin } from '../../src/node/member/requests/member-admin.js'
 import { programPath } from '../../test/support/program.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
@@ -81,6 +82,20 @@ it('a leave whose signal has aborted happens only with force', async () => {
   expect(leader.members()).toHaveLength(2)
   await learner.leave({ force: true, signal })
   expect(learner.state()).toBe('closed')
+})
+
+it('leaveAll leaves every namespace, but only 16 at a time', async () => {
+  await using nodes = await Nodes.create()
+  const node = await nodes.add('createNode', 'a')
+  await Promise.all(Array.from({ length: 20 }, async (_, i) => await node.join(`/raft/tenant/${i}`, ALONE)))
+  let [running, most] = [0, 0]
+  using leave = vi.spyOn(NamespaceHost.prototype, 'leave').mockImplementation(async () => {
+    most = Math.max(most, ++running)
+    await new Promise(resolve => { process.nextTick(resolve) })
+    running--
+  })
+  await node.raft.leaveAll()
+  expect([new Set(leave.mock.contexts).size, most]).toEqual([20, 16])
 })
 
 it('a close ends a backup that has just begun, and counts no message as one with a wrong key', async () => {

@@ -53,7 +53,10 @@ export interface ReadyOptions extends AbortOptions {
 }
 
 export interface LeaveOptions extends AbortOptions {
-  /** How long to wait for the group, and for a learner that is about to take over, in ms. Default 30,000. */
+  /**
+   * How long to wait for the group, and for a learner that is about to take over, in ms. A node leaves 16 namespaces at a time. Default:
+   * 30,000 from the namespace's turn on.
+   */
   timeout?: Duration | undefined
   /** Leaves even if the group refuses or does not respond. The other members may then be too few to continue. Default false. */
   force?: boolean | undefined

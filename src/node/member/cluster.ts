@@ -6,7 +6,8 @@ import { checkSignal, warnOfIgnored } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { backupStream } from '../../backup/backup.js'
 import { availabilityOf } from './requests/availability.js'
-import { checkLeave, memberChanges, requestVote } from '../../protocol/member-changes.js'
+import { leaveInTurn } from './requests/leaving.js'
+import { memberChanges, requestVote } from '../../protocol/member-changes.js'
 import { whenReady } from './requests/when-ready.js'
 import { RestartWait } from './requests/restart-wait.js'
 import { raiseMachineVersion } from './requests/machine-version.js'
@@ -308,16 +309,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return { voter: false, reason: `No leader of ${namespace} has confirmed yet that this node is still a member: it goes on asking` }
   }
 
-  async leave (options?: LeaveOptions): Promise<void> {
-    const limits = checkLeave(options)
-    // Its signal may abort at any time, and it would then leave without having asked the group.
-    if (limits.force && limits.signal !== undefined) return await this.host.leave(limits)
-    const { clock, procedures } = this.host.node
-    const since = clock.now()
-    await procedures.runWithin(limits.timeoutMs / 2, async () => {
-      await this.host.leave({ ...limits, timeoutMs: Math.max(1, limits.timeoutMs - Math.floor(clock.now() - since)) })
-    }, limits.signal)
-  }
+  async leave (options?: LeaveOptions): Promise<void> { await leaveInTurn(this.host, options) }
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')

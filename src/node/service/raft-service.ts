@@ -16,6 +16,7 @@ import { RestingFinder } from '../../client/resting-finder.js'
 import { ClientFinder } from '../../client/client-finder.js'
 import { awaitReturningPeers } from '../../net/bootstrap/returning-peers.js'
 import { serve, serveWithoutDisk } from '../member/requests/command-handlers.js'
+import { leaveInTurn } from '../member/requests/leaving.js'
 import { passingPool, PoolPassage } from './pool-passage.js'
 import { AssembledNode } from './assemble-node.js'
 import { Libp2pNetwork } from './libp2p-network.js'
@@ -440,17 +441,17 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   async leaveAll (options?: LeaveOptions): Promise<void> {
     const limits = checkLeave(options)
     // A pool takes its node out of its groups. Only force leaves them without a drain.
-    const hosts = [
-      ...limits.force ? [] : this.pools.all().map(pool => pool.departures),
-      ...[...this.#hosts.values()].filter(({ member }) => limits.force || !this.pools.contains(member.namespace))
-    ]
-    const results = await Promise.allSettled(hosts.map(async host => { await host.leave(limits) }))
+    const pools = limits.force ? [] : this.pools.all()
+    const hosts = [...this.#hosts.values()].filter(({ member }) => limits.force || !this.pools.contains(member.namespace))
+    const results = await Promise.allSettled([
+      ...pools.map(async pool => { await pool.departures.leave(limits) }),
+      ...hosts.map(async host => { await leaveInTurn(host, options) })
+    ])
     const failures = results.flatMap(result => result.status === 'rejected' ? [result.reason as Error] : [])
     if (failures.length === 0) return
     const reasons = failures.map(({ message }) => message).join('; ')
-    throw new MembershipError(`This node could not leave ${failures.length} of its ${hosts.length} groups, so keep its disk: ${reasons}`, {
-      cause: failures[0]
-    })
+    const message = `This node could not leave ${failures.length} of its ${results.length} groups, so keep its disk: ${reasons}`
+    throw new MembershipError(message, { cause: failures[0] })
   }
 
   async dropData (namespace: string): Promise<void> { await (await this.release(namespace))?.drop(namespace) }

@@ -80,3 +80,12 @@ it('leave begins without a turn after half of its timeout, with the other half',
   await clock.advance(5_000)
   expect(stuck.mock.calls.map(([limits]) => limits)).toMatchObject([500, 500, 250, 250, 250].map(timeoutMs => ({ timeoutMs })))
 })
+
+it('leave without a timeout waits for its turn however long the crowd takes, and then has all of the default', async () => {
+  const { clock, stuck, clusterOf } = stuckNode()
+  for (let i = 0; i < 100; i++) void clusterOf().leave()
+  await clock.advance(40_500)
+  expect(stuck).toHaveBeenCalledTimes(82)
+  await clock.advance(10_000)
+  expect(stuck.mock.calls.map(([limits]) => limits)).toMatchObject(Array.from({ length: 100 }, () => ({ timeoutMs: 30_000 })))
+})

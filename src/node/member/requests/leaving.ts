@@ -1,6 +1,9 @@
 import { bounded } from '../../../base/async/signals.js'
 import { MembershipError, NamespaceDeletedError, NoLeaderError } from '../../../errors.js'
 import { isVoter } from '../../../protocol/group-view.js'
+import { checkLeave } from '../../../protocol/member-changes.js'
+import type { LeaveOptions as CallerOptions } from '../../../api/membership.js'
+import type { NodeContext } from '../../context/node-context.js'
 import type { MemberParts } from './member-parts.js'
 
 export interface LeaveOptions {
@@ -9,6 +12,22 @@ export interface LeaveOptions {
   readonly signal?: AbortSignal
   /** Leave even if the group refuses to remove this member, or does not answer. */
   readonly force: boolean
+}
+
+interface LeavingHost { readonly node: Pick<NodeContext, 'clock' | 'procedures'>, leave: (options: LeaveOptions) => Promise<void> }
+
+/** Leaves a namespace when its turn has come. If a thousand begin at once, live voters respond too late, and many removals are refused. */
+export async function leaveInTurn (host: LeavingHost, options: CallerOptions | undefined): Promise<void> {
+  const limits = checkLeave(options)
+  // Its signal may abort at any time, and it would then leave without having asked the group.
+  if (limits.force && limits.signal !== undefined) return await host.leave(limits)
+  const { clock, procedures } = host.node
+  // Only the caller's own timeout includes the wait.
+  if (options?.timeout === undefined) return await procedures.run(async () => { await host.leave(limits) }, limits.signal)
+  const since = clock.now()
+  await procedures.runWithin(limits.timeoutMs / 2, async () => {
+    await host.leave({ ...limits, timeoutMs: Math.max(1, limits.timeoutMs - Math.floor(clock.now() - since)) })
+  }, limits.signal)
 }
 
 type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'admin'>
