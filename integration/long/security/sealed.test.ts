@@ -31,7 +31,9 @@ let plain: Cluster[]
 
 async function start (name: string | undefined): Promise<RaftNode> {
   const node = await createNode({
-    ...(name === undefined ? {} : { dataDir: join(directory, name), listen: ['/ip4/127.0.0.1/tcp/0'] }), bootstrap: nodes.flatMap(node => node.addresses())
+    ...(name === undefined ? {} : { dataDir: join(directory, name), listen: ['/ip4/127.0.0.1/tcp/0'] }), bootstrap: nodes.flatMap(node => node.addresses()),
+    // If one node leads both groups, it would hand one over, and the term would change.
+    balanceLeaders: false
   })
   nodes.push(node)
   return node
