@@ -11,7 +11,9 @@ import { root } from '../../../test/docs/program.js'
 import { killPrograms, start } from '../../api/readme-programs.js'
 import { CLI } from './shop-project.js'
 
-const hasPrometheus = spawnSync('prometheus', ['--version']).status === 0
+const [, major, minor] = /version (\d+)\.(\d+)/.exec(spawnSync('prometheus', ['--version']).output?.join('') ?? '') ?? []
+/** Older versions may not log which port they got. */
+const hasPrometheus = Number(major) * 1_000 + Number(minor) >= 2_042
 const WAIT = { timeout: 90_000, interval: 250 }
 /** The durations of the rules are divided by this. */
 const SCALE = 10
@@ -93,7 +95,7 @@ async function noLeaderSince (): Promise<string[]> {
   return (await query('ALERTS_FOR_STATE{alertname="RaftNoLeader", job="production"}')).map(({ value }) => value[1]).sort()
 }
 
-describe.skipIf(!hasPrometheus)(`a real Prometheus${hasPrometheus ? '' : ' (skipped: prometheus is not on the PATH)'}`, () => {
+describe.skipIf(!hasPrometheus)(`a real Prometheus${hasPrometheus ? '' : ' (skipped: no prometheus 2.42 or later is on the PATH)'}`, () => {
   beforeAll(async () => { directory = await mkdtemp(join(tmpdir(), 'raftmesh-prometheus-')) })
   afterAll(async () => {
     await killPrograms()
