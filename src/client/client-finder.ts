@@ -82,6 +82,7 @@ export class ClientFinder implements PeerFinder {
   /** Peers that were still joining the group when they responded last. */
   readonly #joiners = new Set<string>()
   readonly #onConnect = (event: CustomEvent<PeerId>): void => { this.#met(event.detail) }
+  readonly #onDisconnect = (event: CustomEvent<PeerId>): void => { if (this.routing.knows(event.detail)) this.#tracker?.memberLeft() }
 
   constructor (
     private readonly namespace: string,
@@ -105,6 +106,7 @@ export class ClientFinder implements PeerFinder {
     const { registrar, events } = node.components
     // The topologies below report only peers whose identify succeeds from now on. It can fail, or take seconds if a peer is busy.
     events.addEventListener('peer:connect', this.#onConnect)
+    events.addEventListener('peer:disconnect', this.#onDisconnect)
     this.#topologies = Promise.all([
       registrar.register(COMMAND_PROTOCOL, { onConnect: peer => { this.#met(peer) } }),
       ...canAdvertise(namespace)
@@ -197,6 +199,7 @@ export class ClientFinder implements PeerFinder {
     this.#noticeTimer?.cancel()
     this.#endBelief?.()
     this.node.components.events.removeEventListener('peer:connect', this.#onConnect)
+    this.node.components.events.removeEventListener('peer:disconnect', this.#onDisconnect)
     this.#topologies.then(ids => { for (const id of ids) this.node.components.registrar.unregister(id) }, () => { /* logged above */ })
   }
 

@@ -2,7 +2,7 @@ import { backoffMs } from '../base/async/backoff.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 
-/** Pause between two requests for the members, in ms. Old and new members must run together for this long. */
+/** Pause between two requests for the members, in ms, while none of them disconnects. */
 export const TRACK_MS = 2_000
 /** Each client of a node adds this much to the pause, in ms, so that all of them together send ten requests a second at most. */
 const PER_CLIENT_MS = 100
@@ -30,10 +30,24 @@ export interface MemberTrackerInit {
 export class MemberTracker {
   #source: PeerId | undefined
   #failures = 0
+  /** Undefined while a request is under way. */
   #timer: Timer | undefined
+  #askedAt: number
+  /** Whether a member has disconnected since the last request began. */
+  #isUrgent = false
   #isClosed = false
 
-  constructor (private readonly init: MemberTrackerInit) { this.#later() }
+  constructor (private readonly init: MemberTrackerInit) {
+    this.#askedAt = init.clock.now()
+    this.#later()
+  }
+
+  /** Asks early, because the remaining members may be the next to go, as in a rolling update. */
+  memberLeft (): void {
+    if (this.#isUrgent) return
+    this.#isUrgent = true
+    if (this.#timer !== undefined && this.#failures === 0) this.#later()
+  }
 
   close (): void {
     this.#isClosed = true
@@ -43,8 +57,17 @@ export class MemberTracker {
   #later (): void {
     if (this.#isClosed) return
     const { clock, clients } = this.init
-    const ms = Math.max(backoffMs(this.#failures, { minMs: TRACK_MS, maxMs: MAX_PAUSE_MS }), clients() * PER_CLIENT_MS)
-    this.#timer = clock.setTimer(ms, () => { void this.#track().finally(() => { this.#later() }) })
+    const shortestMs = clients() * PER_CLIENT_MS
+    const ms = this.#isUrgent && this.#failures === 0
+      ? Math.max(0, this.#askedAt + shortestMs - clock.now())
+      : Math.max(backoffMs(this.#failures, { minMs: TRACK_MS, maxMs: MAX_PAUSE_MS }), shortestMs)
+    this.#timer?.cancel()
+    this.#timer = clock.setTimer(ms, () => {
+      this.#timer = undefined
+      this.#isUrgent = false
+      this.#askedAt = clock.now()
+      void this.#track().finally(() => { this.#later() })
+    })
   }
 
   async #track (): Promise<void> {

@@ -23,8 +23,8 @@ type Fate<T> = T | Error | 'hangs'
 const serves: Response = { id: 1, peerList: { peers: [], configurationIndex: 0, clusterId: new Uint8Array(0) } }
 
 interface Setup {
-  clock: ManualClock, routing: ClientRouting, finder: ClientFinder, connect: (peer: PeerId) => void, asked: PeerId[],
-  questions: RequestBody[], fates: Map<PeerId, Fate<Response>>, dials: Array<Fate<PeerId>>
+  clock: ManualClock, routing: ClientRouting, finder: ClientFinder, connect: (peer: PeerId) => void, disconnect: (peer: PeerId) => void,
+  asked: PeerId[], questions: RequestBody[], fates: Map<PeerId, Fate<Response>>, dials: Array<Fate<PeerId>>
 }
 
 async function fate<T> (what: Fate<T> | undefined): Promise<T> {
@@ -82,7 +82,8 @@ function setup (options: { named?: Array<PeerId | Multiaddr> } & Partial<Record<
     connected.push(peer)
     events.safeDispatchEvent('peer:connect', { detail: peer })
   }
-  return { clock, routing, finder, connect, asked, questions, fates, dials }
+  const disconnect = (peer: PeerId): void => { events.safeDispatchEvent('peer:disconnect', { detail: peer }) }
+  return { clock, routing, finder, connect, disconnect, asked, questions, fates, dials }
 }
 
 describe('ClientFinder', () => {
@@ -295,6 +296,35 @@ describe('a client that sends no requests', () => {
       await clock.advance(TRACK_MS)
       expect(routing.pick()?.toString()).toBe(fresh.toString())
     }
+  })
+
+  it('follows a rolling update that is over before its next regular request', async () => {
+    const { clock, routing, finder, fates, disconnect } = setup({ named: [a] })
+    finder.trackMembers(() => 1)
+    fates.set(a, listOf(a, [a, b]))
+    await clock.advance(3 * TRACK_MS)
+    fates.set(a, gone).set(b, listOf(b, [b, c], [], 2))
+    disconnect(a)
+    await clock.advance(TRACK_MS / 4)
+    expect(routing.knows(c)).toBe(true)
+  })
+
+  it('keeps its pace if a stranger disconnects, and its limit if a member does so again and again', async () => {
+    const { clock, finder, fates, asked, disconnect } = setup({ named: [a] })
+    finder.trackMembers(() => 5)
+    fates.set(a, listOf(a, [a, b])).set(b, listOf(a, [a, b]))
+    await clock.advance(5 * TRACK_MS)
+    const askedWhileFlapping = async (peer: PeerId): Promise<number> => {
+      asked.length = 0
+      for (let ms = 0; ms < 10_000; ms += 10) {
+        disconnect(peer)
+        await clock.advance(10)
+      }
+      return asked.length
+    }
+    expect(await askedWhileFlapping(c)).toBe(5)
+    // Five clients share ten requests a second.
+    expect(await askedWhileFlapping(b)).toBe(20)
   })
 
   it('forgets a member that has left, but not one that is only out of reach', async () => {

@@ -356,6 +356,8 @@ export class PeerExchange {
       if (meet.forming !== undefined && stand === undefined && info.peers.length === others.length) complete.set(info, digest)
       return info
     })
+    // A node that restarts dials before it listens. identify then has no addresses of it, and brings them only seconds later.
+    if (infos.some(({ report }) => report !== undefined)) void this.#learn([{ peer: from, record: visit.record }])
     if (meet.forming !== undefined) await this.#noteDormant(complete, meet.forming.names)
     const closed = meet.places.filter((_, i) => infos[i].report === undefined)
     const dormant = await this.#isDormant(namespace, meet.places, closed)
@@ -551,8 +553,8 @@ export class PeerExchange {
     }
   }
 
-  /** Takes in the addresses of peers that another peer named. Entries that are not valid become undefined. */
-  async #learn (infos: readonly PeerInfo[]): Promise<Array<Named | undefined>> {
+  /** Takes in the addresses of peers. Entries that are not valid become undefined. Never rejects. */
+  async #learn (infos: ReadonlyArray<Pick<PeerInfo, 'peer' | 'record'>>): Promise<Array<Named | undefined>> {
     const { addresses, components, log } = this.init
     return await Promise.all(infos.slice(0, MAX_NAMED).map(async ({ peer, record }) => {
       const id = peerIdOrNone(peer)

@@ -29,6 +29,8 @@ class Mesh {
   readonly cut = new Set<string>()
   /** Peers whose addresses cannot be stored. */
   readonly spoiled = new Set<string>()
+  /** The records that any node has taken in. */
+  readonly learned: Uint8Array[] = []
   /** Peers that do not know `Meet.forming`. */
   readonly older = new Set<string>()
   /** The namespaces that every node says it hosts, when it is asked by name. */
@@ -62,8 +64,9 @@ class Mesh {
       } as unknown as PeerExchangeInit['components'],
       addresses: {
         own: async () => this.moved.get(name) ?? recordOf(self),
-        learn: async peer => {
+        learn: async (peer, record) => {
           if (this.spoiled.has(peer.toString())) throw new Error('the disk is full')
+          this.learned.push(record)
           return true
         }
       },
@@ -128,6 +131,15 @@ afterEach(async () => {
 
 describe('two connected nodes', () => {
   const [a, b] = ids
+
+  it.each([['/raft/shared', [recordOf(a)]], ['/raft/other', []]])('take in the addresses of a peer only if they share a namespace: %s', async (name, expected) => {
+    const [one, two] = [await mesh.add(a), await mesh.add(b)]
+    two.enter(presence('/raft/shared'))
+    const own = presence(name)
+    one.enter(own)
+    await one.witness(b.toString(), own, { timeoutMs: 1_000 })
+    expect(mesh.learned).toEqual(expected)
+  })
 
   it('name a host to a client without remembering that client, until some minutes after the namespace was closed', async () => {
     const [one, two] = [await mesh.add(a), await mesh.add(b)]
