@@ -119,7 +119,7 @@ describe('a node in a child process', () => {
     process.kill(node.pid, 'SIGSTOP')
     try {
       const outcomes = await Promise.all([client.get('a'), client.set('c', '1')].map(async call => await call.catch((error: unknown) => error)))
-      expect(outcomes).toMatchObject([{ outcome: 'refused' }, { outcome: 'unknown' }])
+      expect(outcomes).toMatchObject([{ outcome: 'refused' }, { outcome: 'unknown', message: expect.stringContaining('has not responded') }])
       expect([node.isReady(), cluster.isLeader()]).toEqual([false, false])
     } finally {
       process.kill(node.pid, 'SIGCONT')

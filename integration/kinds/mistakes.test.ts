@@ -5,6 +5,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { defer } from '../../src/base/async/deferred.js'
 import { generateEncryptionKey } from '../../src/index.js'
+import { spawnNode } from '../../src/spawn/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { runCli } from '../support/cli-process.js'
 import { ALONE, keepingWarnings, Nodes, WAIT } from './kinds.js'
@@ -15,6 +16,15 @@ const messageOf = async (call: () => unknown): Promise<string> => {
   return await Promise.resolve().then(call).then(() => 'no error', (error: Error) => error.message)
 }
 const expecting = (expect: number) => ({ bootstrap: { mode: 'expect', expect } }) as const
+
+it.skipIf(process.platform === 'win32').concurrent('a stop blames a frozen child, and says to keep its disk', { timeout: 180_000 }, async () => {
+  const lines: string[] = []
+  const node = await spawnNode({ logger: keepingWarnings(lines) })
+  process.kill(node.pid, 'SIGSTOP')
+  await vi.waitUntil(async () => !(await node.safeToStop()).ok, WAIT)
+  expect(await messageOf(async () => await node.shutdown({ grace: 0, leave: true }))).toMatch(/does not respond\. Keep its disk/)
+  expect(lines.filter(line => line.includes('The stop of this node'))).toEqual([expect.stringContaining('its child process, which does not respond')])
+})
 
 describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
   it.each(['bootstrap', 'peers'])('names a wrong port in the option %s, in a warning and in the error of a client', async option => {

@@ -105,9 +105,13 @@ export class Calls<Theirs extends Methods<Theirs>> {
   noteSilence (ms: number): void {
     for (const [id, { method, lane, signal, limitMs = Infinity }] of this.#pending) {
       if (signal?.aborted !== true && ms < limitMs) continue
-      const why: unknown = signal?.reason ?? new UnavailableError(`The process of this node has not responded for ${ms / 1_000} s`)
+      const silence = `The process of this node has not responded for ${ms / 1_000} s`
+      const why: unknown = signal?.reason ?? new UnavailableError(silence)
       this.pipe.send(['abort', id, messageOf(why)], { lane })
-      this.#take(id)?.reject(method === 'ask' ? why : givenUpError('A call', why))
+      const doubt = signal?.aborted === true
+        ? givenUpError('A call', why)
+        : new UnknownOutcomeError(`${silence}: the call may have happened or may still happen`, { cause: why })
+      this.#take(id)?.reject(method === 'ask' ? why : doubt)
     }
   }
 

@@ -5,7 +5,9 @@ import { systemClock } from '../base/async/clock.js'
 import { traceCalls } from '../base/caller-stack.js'
 import { logFailure, rareLog } from '../base/log.js'
 import { copyData } from '../base/realms.js'
-import { GroupFailedError, InvalidArgumentError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../errors.js'
+import {
+  GroupFailedError, InvalidArgumentError, MembershipError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError
+} from '../errors.js'
 import { isTokenName } from '../access/policy.js'
 import { clientPollMs, MEMBER_POLL_MS, sessionAttemptMs } from '../handle/waits.js'
 import { HandleClosedError } from '../base/request-errors.js'
@@ -216,6 +218,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     return await ended
   }
 
+  protected override get isSilent (): boolean { return this.child.isSilent && !this.#hasEnded }
+
   protected get hasPools (): boolean { return this.#pools.byName.size > 0 }
 
   protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
@@ -225,6 +229,9 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       if (steps !== undefined) await steps
       await this.#calls.call('stop', [leave, onProgress], STOP_LIMIT)
     } catch (error) {
+      if (leave && this.isSilent) {
+        throw new MembershipError(`This node may not have left its groups, because ${SILENT}. Keep its disk`, { cause: error })
+      }
       if (leave || !(this.#hasEnded || this.child.isSilent)) throw error
     } finally {
       await this.child.kill()
@@ -270,7 +277,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   #handleInit (id: number, namespace: string, component: string): Omit<PipedHandleInit, 'pollMs' | 'requestMs' | 'attemptMs'> {
     const [self, log] = [this.peerId.toString(), rareLog(this.logger, component)]
-    return { id, namespace, calls: this.#calls, self, work: this.#work, log, isSilent: () => this.child.isSilent && !this.#hasEnded }
+    return { id, namespace, calls: this.#calls, self, work: this.#work, log, isSilent: () => this.isSilent }
   }
 
   #makeClient (namespace: string, options: ClientOptions | undefined, principal?: PeerId | string): Client {

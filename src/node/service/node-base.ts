@@ -26,6 +26,9 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
 
   protected abstract get hasPools (): boolean
 
+  /** Whether the node runs in another process, which does not respond. */
+  protected get isSilent (): boolean { return false }
+
   protected get isStopping (): boolean { return this.#stopped !== undefined }
 
   isReady (): boolean { return this.raft[INTERNALS].whyNotReady().length === 0 }
@@ -67,13 +70,13 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
 
   #warnOfSlowShutdown (): void {
     const { raft } = this
-    if (this.isStopping) this.warnOfSlowStop(false)
+    if (this.isStopping || this.isSilent) this.warnOfSlowStop(false)
     else raft[INTERNALS].warn(describeSlowDrain(raft[INTERNALS].work(), raft), 'stop')
   }
 
   /** Both `shutdown` and the stop itself have a timer for this, so the same words are not repeated. */
   protected warnOfSlowStop (isDiskStalled: boolean): void {
-    const warning = describeSlowStop({ isDiskStalled, leaves: this.#leaves, hasPools: this.hasPools })
+    const warning = describeSlowStop({ isDiskStalled, isSilent: this.isSilent, leaves: this.#leaves, hasPools: this.hasPools })
     if (warning !== this.#warning) this.raft[INTERNALS].warn(warning, 'stop')
     this.#warning = warning
   }

@@ -9,9 +9,10 @@ const WAITS = 'The stop of this node waits for'
 /** Returns the time after which a stop with this grace time warns, in ms. */
 export const slowStopMs = (graceMs: number): number => graceMs + 2_000
 
-/** Describes a stop that is past its drain. */
-export function describeSlowStop (facts: { isDiskStalled: boolean, leaves: boolean, hasPools: boolean }): string {
+/** Describes a stop that is past its drain, or whose child process is silent. */
+export function describeSlowStop (facts: { isDiskStalled: boolean, isSilent: boolean, leaves: boolean, hasPools: boolean }): string {
   const harmless = 'Killing the process loses no acknowledged write'
+  if (facts.isSilent) return `${WAITS} its child process, which does not respond. The child is killed if that lasts`
   if (facts.isDiskStalled) return `${WAITS} its disk, which does not finish a write. ${harmless}`
   if (facts.leaves) return `${WAITS} its groups to let it leave. Keep its disk until the stop has ended`
   const workers = facts.hasPools ? 'any workers of its pools to end within their own grace, for ' : ''
