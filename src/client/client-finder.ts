@@ -15,6 +15,7 @@ import { pause, timeLimit } from '../base/async/signals.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { PeerFinder } from './client-init.js'
+import type { TrackingPace } from './member-tracker.js'
 import type { BootstrapStatus } from '../api/api.js'
 import type { FormingNotice } from '../net/peers/forming-notice.js'
 import type { Clock, Timer } from '../base/async/clock.js'
@@ -82,7 +83,9 @@ export class ClientFinder implements PeerFinder {
   /** Peers that were still joining the group when they responded last. */
   readonly #joiners = new Set<string>()
   readonly #onConnect = (event: CustomEvent<PeerId>): void => { this.#met(event.detail) }
-  readonly #onDisconnect = (event: CustomEvent<PeerId>): void => { if (this.routing.knows(event.detail)) this.#tracker?.memberLeft() }
+  readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
+    if (this.routing.knows(peer)) this.#tracker?.memberLeft(peer)
+  }
 
   constructor (
     private readonly namespace: string,
@@ -116,13 +119,13 @@ export class ClientFinder implements PeerFinder {
     this.#topologies.catch((error: Error) => { this.#log.error('cannot watch for peers: %s', error.message) })
   }
 
-  /** Follows the members from now on. `clients` returns the number of clients on this node. */
-  trackMembers (clients: () => number): void {
+  /** Follows the members from now on. */
+  trackMembers (pace: TrackingPace): void {
     this.#tracker = new MemberTracker({
       clock: this.node.clock,
-      clients,
+      pace,
       isNeeded: () => !this.group.isDeleted && !(this.hostsIt() && this.group.trusts(this.node.self)),
-      ask: async peer => { await this.#track(peer) },
+      ask: async peer => await this.#track(peer),
       others: () => this.#members.length > 0 ? this.#members : this.routing.peers(),
       onLost: () => { this.search() }
     })
@@ -207,10 +210,10 @@ export class ClientFinder implements PeerFinder {
 
   #isNamed (peer: PeerId): boolean { return this.named.some(target => peer.equals(isMultiaddr(target) ? namedPeer(target) : target)) }
 
-  async #track (peer: PeerId): Promise<void> {
+  async #track (peer: PeerId): Promise<boolean> {
     if (!this.group.trusts(peer)) throw new Error(`${peer.toString()} is not trusted any more`)
     const list = await this.#exchange(peer, EXCHANGE_MS, this.#closing.signal)
-    if (list?.leader === undefined) throw new Error(`${peer.toString()} follows no leader`)
+    if (list?.leader === undefined) return false
     // A request to a node that is gone would wait for its dial, and one to a former leader may get no response.
     const next = this.routing.pick()
     const former = this.#leader === list.leader ? undefined : this.#leader
@@ -218,6 +221,7 @@ export class ClientFinder implements PeerFinder {
     if (former !== undefined) this.routing.deposed(former)
     const isOutdated = former !== undefined && next?.toString() !== list.leader
     if (next === undefined || !this.#isConnected(next) || isOutdated) this.routing.prefer(peer)
+    return true
   }
 
   #addSelf (): void {

@@ -7,7 +7,7 @@ import { NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../
 import { ClientFinder } from '../../src/client/client-finder.js'
 import { ClientGroup } from '../../src/client/client-group.js'
 import { ClientRouting } from '../../src/client/client-routing.js'
-import { TRACK_MS } from '../../src/client/member-tracker.js'
+import { TRACK_MS, TrackingPace } from '../../src/client/member-tracker.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import type { NodeContext } from '../../src/node/context/node-context.js'
 import type { RequestBody, Response } from '../../src/wire/index.js'
@@ -285,7 +285,7 @@ describe('a client that sends no requests', () => {
 
   it.each([['any peer', undefined], ['named peers', [a]]])('follows a group whose members are all replaced, if it trusts %s', async (_trust, trusted) => {
     const { clock, routing, finder, fates } = setup({ named: [a], trusted })
-    finder.trackMembers(() => 1)
+    finder.trackMembers(new TrackingPace(clock, () => 1))
     fates.set(a, listOf(a, [a]))
     await clock.advance(3 * TRACK_MS)
     routing.leads(a)
@@ -300,7 +300,7 @@ describe('a client that sends no requests', () => {
 
   it('follows a rolling update that is over before its next regular request', async () => {
     const { clock, routing, finder, fates, disconnect } = setup({ named: [a] })
-    finder.trackMembers(() => 1)
+    finder.trackMembers(new TrackingPace(clock, () => 1))
     fates.set(a, listOf(a, [a, b]))
     await clock.advance(3 * TRACK_MS)
     fates.set(a, gone).set(b, listOf(b, [b, c], [], 2))
@@ -311,7 +311,7 @@ describe('a client that sends no requests', () => {
 
   it('keeps its pace if a stranger disconnects, and its limit if a member does so again and again', async () => {
     const { clock, finder, fates, asked, disconnect } = setup({ named: [a] })
-    finder.trackMembers(() => 5)
+    finder.trackMembers(new TrackingPace(clock, () => 5))
     fates.set(a, listOf(a, [a, b])).set(b, listOf(a, [a, b]))
     await clock.advance(5 * TRACK_MS)
     const askedWhileFlapping = async (peer: PeerId): Promise<number> => {
@@ -323,13 +323,52 @@ describe('a client that sends no requests', () => {
       return asked.length
     }
     expect(await askedWhileFlapping(c)).toBe(5)
-    // Five clients share ten requests a second.
-    expect(await askedWhileFlapping(b)).toBe(20)
+    // Ten extra requests a second, of which the first needs no wait.
+    expect(await askedWhileFlapping(b)).toBe(5 + 101)
+  })
+
+  it('follows a member that disconnects after a long election', async () => {
+    const { clock, routing, finder, fates, disconnect } = setup({ named: [a] })
+    finder.trackMembers(new TrackingPace(clock, () => 1))
+    fates.set(a, listOf(a, [a, b]))
+    await clock.advance(3 * TRACK_MS)
+    fates.set(a, listOf(undefined, [a, b])).set(b, listOf(undefined, [a, b]))
+    await clock.advance(3 * TRACK_MS)
+    fates.set(a, gone).set(b, listOf(b, [b, c], [], 2))
+    disconnect(a)
+    await clock.advance(0)
+    expect(routing.knows(c)).toBe(true)
+  })
+
+  it('asks at once on a node with many clients, and does not wait for the member that has gone', async () => {
+    const { clock, routing, finder, fates, disconnect } = setup({ named: [a] })
+    const pace = new TrackingPace(clock, () => 100)
+    finder.trackMembers(pace)
+    fates.set(a, listOf(a, [a, b]))
+    await clock.advance(3 * pace.regularMs)
+    fates.set(a, 'hangs').set(b, listOf(b, [b, c], [], 2))
+    disconnect(a)
+    await clock.advance(0)
+    expect(routing.knows(c)).toBe(true)
+  })
+
+  it('does not keep asking a member that closes each connection without a response', async () => {
+    const { clock, finder, fates, asked, disconnect } = setup({ named: [a] })
+    finder.trackMembers(new TrackingPace(clock, () => 1))
+    fates.set(a, listOf(a, [a]))
+    await clock.advance(3 * TRACK_MS)
+    fates.set(a, gone)
+    asked.length = 0
+    for (let ms = 0; ms < 10_000; ms += 10) {
+      disconnect(a)
+      await clock.advance(10)
+    }
+    expect(asked.length).toBeLessThan(20)
   })
 
   it('forgets a member that has left, but not one that is only out of reach', async () => {
     const { clock, routing, finder, fates } = setup({ named: [a] })
-    finder.trackMembers(() => 1)
+    finder.trackMembers(new TrackingPace(clock, () => 1))
     fates.set(a, listOf(a, [a, b, c]))
     await clock.advance(3 * TRACK_MS)
     expect([b, c].map(peer => routing.knows(peer))).toEqual([true, true])
@@ -341,7 +380,7 @@ describe('a client that sends no requests', () => {
   it('asks one member, less often on a node with many clients, and not after it is closed', async () => {
     const { clock, finder, fates, asked } = setup({ named: [a] })
     let clients = 1
-    finder.trackMembers(() => clients)
+    finder.trackMembers(new TrackingPace(clock, () => clients))
     fates.set(a, listOf(a, [a, b])).set(b, listOf(a, [a, b]))
     const askedIn = async (ms: number): Promise<number> => {
       asked.length = 0

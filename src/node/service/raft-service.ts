@@ -12,6 +12,7 @@ import { COMMAND_SET } from '../../base/command-set.js'
 import { DirectoryLostError, openNodeStore } from '../../storage/index.js'
 import { Client } from '../../client/client.js'
 import { WeakMembers } from '../../base/memory/weak-members.js'
+import { TrackingPace } from '../../client/member-tracker.js'
 import { RestingFinder } from '../../client/resting-finder.js'
 import { ClientFinder } from '../../client/client-finder.js'
 import { awaitReturningPeers } from '../../net/bootstrap/returning-peers.js'
@@ -120,6 +121,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly pools = new NodePools()
   readonly #clientLoad: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   readonly #clients = new Set<Client>()
+  #trackingPace: TrackingPace | undefined
   /** Clients that rest are here instead, so that they go once the program has dropped them. */
   readonly #restingClients = new WeakMembers<Client>()
   readonly #clientKeys = new WeakMap<Client, KeyRing | undefined>()
@@ -505,7 +507,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
         const makeFinder = (): ClientFinder => {
           const finder = new ClientFinder(namespace, resolved.peers, node, routing, group, keys, hostsIt, guest?.known)
           // The node of a guest follows the members by itself.
-          if (guest === undefined) finder.trackMembers(() => this.#clients.size)
+          if (guest === undefined) finder.trackMembers(this.#trackingPace ??= new TrackingPace(node.clock, () => this.#clients.size))
           if (guest === undefined) finder.warnOfRefusals(node.formingNotice)
           return finder
         }

@@ -1,6 +1,7 @@
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { Client } from '../../../src/client/client.js'
 import { ClientFinder } from '../../../src/client/client-finder.js'
+import { TrackingPace } from '../../../src/client/member-tracker.js'
 import { signOwnJoin } from '../../../src/net/peers/own-join.js'
 import type { SimNode } from './sim-node.js'
 import type { ClientOptions } from '../../../src/api/api.js'
@@ -19,7 +20,7 @@ export function findingClient (
     self: node.peer,
     finder: (routing, group) => {
       const finder = new ClientFinder(namespace, options.peers, context, routing, group, () => undefined, () => guest === undefined && node.hosts.has(namespace))
-      if (node.isClient) finder.trackMembers(() => 1)
+      if (node.isClient) finder.trackMembers(new TrackingPace(clock, () => 1))
       return finder
     },
     signJoin: async (group, incarnation) => await signOwnJoin(context, namespace, group, incarnation)
