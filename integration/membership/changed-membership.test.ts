@@ -57,7 +57,7 @@ it.each(KINDS)('joinVoter brings back a node that notices its removal only durin
   await expect.poll(() => reopened.state(), WAIT).toBe('removed')
 })
 
-it('leave says whether its node has no group yet, or is between two memberships', async () => {
+it('leave says that its node has no group yet, and waits while it is between two memberships', async () => {
   await using nodes = await Nodes.create()
   const [first, second] = [await nodes.add('createNode', 'a'), await nodes.add('createNode', 'b')] as RaftNode[]
   const forming = await second.join('/raft/forming', { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })
@@ -79,8 +79,10 @@ it('leave says whether its node has no group yet, or is between two memberships'
   await removed.ready()
   await leader.removeServer(second.peerId, { force: true })
   await resetting.promise
-  await expect(removed.leave().finally(reset.resolve)).rejects.toThrow('as a new member: try again in a moment')
-  await expect.poll(() => removed.state(), WAIT).toBe('removed')
-  await removed.leave()
-  expect(removed.state()).toBe('closed')
+  const early = await removed.leave({ timeout: 100 }).catch((error: Error) => error.message)
+  const leaving = removed.leave()
+  reset.resolve()
+  await leaving
+  expect([early, removed.state()]).toEqual([expect.stringContaining('as a new member: try again in a moment'), 'closed'])
+  expect(leader.members()).toHaveLength(1)
 })

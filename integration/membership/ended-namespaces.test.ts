@@ -98,6 +98,48 @@ it('leaveAll leaves every namespace, but only 16 at a time', async () => {
   expect([new Set(leave.mock.contexts).size, most]).toEqual([20, 16])
 })
 
+it('calls of leaveAll and stop that overlap all report that the node has left', async () => {
+  await using nodes = await Nodes.create()
+  const [first, second] = [await nodes.add('createNode', 'a'), await nodes.add('createNode', 'b')]
+  const leaders = await Promise.all(Array.from({ length: 20 }, async (_, i) => await first.join(`/raft/tenant/${i}`, ALONE)))
+  await Promise.all(leaders.map(async ({ namespace }) => { await (await second.join(namespace, { role: 'learner' })).ready() }))
+  await Promise.all([second.raft.leaveAll(), second.raft.leaveAll(), second.stop({ leave: true })])
+  await expect.poll(() => leaders.filter(leader => leader.members().length > 1).length, WAIT).toBe(0)
+})
+
+it('a second leave tries by itself if the first fails, and gives up with its own timeout', async () => {
+  await using nodes = await Nodes.create()
+  const { leader, learner } = await pair(nodes)
+  const answer = defer<number>()
+  vi.spyOn(MemberAdmin.prototype, 'changeMembers').mockImplementationOnce(async () => await answer.promise)
+  const [first, second] = [learner.leave(), learner.leave()]
+  await expect(learner.leave({ timeout: 50 })).rejects.toThrow('already')
+  answer.reject(new Error('no answer'))
+  await expect(first).rejects.toThrow('no answer')
+  await second
+  await expect.poll(() => leader.members(), WAIT).toHaveLength(1)
+  await expect(learner.leave()).rejects.toThrow(ClosedError)
+})
+
+it('a leave that a stop overtakes does not advise force', async () => {
+  await using nodes = await Nodes.create()
+  const [a, b] = [await nodes.add('createNode', 'a'), await nodes.add('createNode', 'b')]
+  const [cluster] = await Promise.all([a, b].map(async node => await node.join(NS, { bootstrap: { mode: 'expect', expect: 2 } })))
+  await cluster.set('key', 'value')
+  await b.stop()
+  await expect.poll(() => cluster.leader(), WAIT).toBeUndefined()
+  const leaving = cluster.leave().catch((error: Error) => error.message)
+  await a.stop()
+  expect(await leaving).toMatch(/its node (stops|has stopped)/)
+})
+
+it('the error of leaveAll counts all failures, and names a few', async () => {
+  await using nodes = await Nodes.create()
+  const node = await nodes.add('createNode', 'a')
+  await Promise.all(Array.from({ length: 8 }, async (_, i) => await node.join(`/raft/tenant/${i}`, ALONE)))
+  await expect(node.raft.leaveAll()).rejects.toThrow(/could not leave 8 of its 8 groups.*; and 3 more$/)
+})
+
 it('a close ends a backup that has just begun, and counts no message as one with a wrong key', async () => {
   await using nodes = await Nodes.create()
   const { second, leader, learner } = await pair(nodes)

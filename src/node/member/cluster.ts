@@ -309,7 +309,10 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return { voter: false, reason: `No leader of ${namespace} has confirmed yet that this node is still a member: it goes on asking` }
   }
 
-  async leave (options?: LeaveOptions): Promise<void> { await leaveInTurn(this.host, options) }
+  async leave (options?: LeaveOptions): Promise<void> {
+    this.host.member.checkOpen()
+    await leaveInTurn(this.host, options)
+  }
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')

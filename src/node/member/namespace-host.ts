@@ -129,6 +129,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   #closing: Promise<void> | undefined
   /** Set while this node leaves the group. Called when its membership has ended. */
   #onLeft: (() => void) | undefined
+  /** The outcome of the `leave` that is under way or has succeeded. */
+  #hasLeft: Promise<boolean> | undefined
   #running: Promise<void> = Promise.resolve()
 
   constructor (
@@ -521,13 +523,29 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   }
 
   /**
-   * Leaves the group for good, and closes. Afterwards the disk may be deleted. A later `join` comes back as a new member.
+   * Leaves the group for good, and closes. Afterwards the disk may be deleted. A later `join` comes back as a new member. A second
+   * call waits for the first, and tries by itself if that fails.
    *
    * @throws MembershipError or NoLeaderError: nothing has changed, and this node is still a member
    */
   async leave (options: LeaveOptions): Promise<void> {
+    const { clock, deadlines } = this.node
+    const endsAt = clock.now() + options.timeoutMs
+    const limits = (): LeaveOptions => ({ ...options, timeoutMs: Math.max(1, Math.ceil(endsAt - clock.now())) })
+    const late = (): Error => new MembershipError(`This node is leaving ${this.namespace} already`)
+    while (this.#hasLeft !== undefined) {
+      if (await bounded(this.#hasLeft, { deadlines, ms: limits().timeoutMs, signal: options.signal, late })) return
+    }
+    const leaving = this.#leave(limits())
+    this.#hasLeft = leaving.then(() => true, () => {
+      this.#hasLeft = undefined
+      return false
+    })
+    await leaving
+  }
+
+  async #leave (options: LeaveOptions): Promise<void> {
     this.member.checkOpen()
-    if (this.isLeaving) throw new MembershipError(`This node is leaving ${this.namespace} already`)
     let isOut = false
     const removed = new Promise<void>(resolve => {
       this.#onLeft = () => {

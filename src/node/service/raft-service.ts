@@ -84,6 +84,8 @@ import type { Logger, PeerId, Startable } from '@libp2p/interface'
 
 /** Time for which the next owner of the data directory waits for the stop of this node, after its grace time, in ms. */
 const STOP_MS = 30_000
+/** Maximum number of reasons in the error of `leaveAll`. */
+const MAX_REASONS = 5
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
@@ -451,7 +453,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     ])
     const failures = results.flatMap(result => result.status === 'rejected' ? [result.reason as Error] : [])
     if (failures.length === 0) return
-    const reasons = failures.map(({ message }) => message).join('; ')
+    const more = failures.length > MAX_REASONS ? `; and ${failures.length - MAX_REASONS} more` : ''
+    const reasons = failures.slice(0, MAX_REASONS).map(({ message }) => message).join('; ') + more
     const message = `This node could not leave ${failures.length} of its ${results.length} groups, so keep its disk: ${reasons}`
     throw new MembershipError(message, { cause: failures[0] })
   }

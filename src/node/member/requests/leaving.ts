@@ -6,6 +6,9 @@ import type { LeaveOptions as CallerOptions } from '../../../api/membership.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { MemberParts } from './member-parts.js'
 
+/** How often a wait for the group looks again, in ms. A node that comes back opens it without a change of its state. */
+const GROUP_POLL_MS = 50
+
 export interface LeaveOptions {
   /** Longest wait in ms for the group, and for a learner that takes over. */
   readonly timeoutMs: number
@@ -40,19 +43,21 @@ type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' |
  */
 export async function requestRemoval (parts: RemovalParts, removed: Promise<void>, { timeoutMs, signal }: LeaveOptions): Promise<void> {
   const { member, node: { clock, deadlines, self }, admin, log } = parts
-  const { group, namespace } = member
+  const { namespace } = member
   if (member.damage !== undefined) throw new MembershipError(`This node cannot leave ${namespace} before its repair. ${member.damage}`)
-  if (group === undefined) {
-    const forming = `${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`
-    throw new MembershipError(member.isForming ? forming : `This node is joining ${namespace} as a new member: try again in a moment`)
+  if (member.group === undefined && member.isForming) {
+    throw new MembershipError(`${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`)
   }
+  const endsAt = clock.now() + timeoutMs
+  // The node is between two memberships, for example because an earlier call has given up just before its removal.
+  const between = (): Error => new MembershipError(`This node is joining ${namespace} as a new member: try again in a moment`)
+  const group = member.group ?? await member.until(() => member.group, timeoutMs, signal, between, GROUP_POLL_MS)
   const joining = parts.membership?.joinRequest
   // The leader has refused this node, so it is no member. Any other guest may still be a voter, for example after the loss of its disk.
   if (joining === undefined && member.isGuest && member.state === 'removed') return
-  const endsAt = clock.now() + timeoutMs
   const late = (): Error => new NoLeaderError(`This node cannot leave ${namespace}, as no leader has answered its request to join`)
   // A join request that arrived after the removal would make the node a member again.
-  if (joining !== undefined) await bounded(joining, { deadlines, ms: timeoutMs, signal, late })
+  if (joining !== undefined) await bounded(joining, { deadlines, ms: Math.max(1, endsAt - clock.now()), signal, late })
   if (member.leading && group.status().configuration.voters.length > 1) {
     // Safe without this too: a leader can remove itself, and then hands over leadership once that is committed.
     const onError = (error: Error): void => { log('leadership was not handed over before leaving: %s', error.message) }
@@ -65,7 +70,7 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
   } catch (error) {
     if (error instanceof NamespaceDeletedError && member.isGuest) return
     const { configuration, leader } = group.status()
-    if (leader !== undefined || !isVoter(configuration, group.self)) throw error
+    if (leader !== undefined || member.isStopping || !isVoter(configuration, group.self)) throw error
     const stranded = parts.membership?.stranded
     if (stranded !== undefined) throw new NoLeaderError(`This node cannot leave ${namespace}. ${stranded}`, { cause: error })
     throw new NoLeaderError(`This node cannot leave ${namespace}, as the group has no leader: most of its voters may be out of reach. ` +
