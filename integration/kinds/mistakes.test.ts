@@ -1,10 +1,13 @@
 /** Each ordinary mistake of a new user names its cause. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { defer } from '../../src/base/async/deferred.js'
 import { generateEncryptionKey } from '../../src/index.js'
+import { childCommand } from '../../src/spawn/child-command.js'
 import { spawnNode } from '../../src/spawn/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { runCli } from '../support/cli-process.js'
@@ -171,6 +174,13 @@ it('names the OOM killer if the child of spawnNode gets SIGKILL, and not for ano
     return (await vi.waitUntil(() => node.raft.failure, WAIT)).message
   }))
   expect(messages).toEqual([expect.stringMatching(/SIGKILL, most likely from the OOM killer.*memory/), expect.stringMatching(/by SIGSEGV\. /)])
+})
+
+it('a child whose pipe has never worked does not end as if the OOM killer had ended it', { timeout: 120_000 }, async () => {
+  const { args, env } = childCommand()
+  const child = spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'ignore', 'pipe'] })
+  child.stdio[3]?.destroy()
+  expect(await once(child, 'exit')).toEqual([1, null])
 })
 
 it.concurrent.each([0, 1])('a founder that starts last is not missed, but %d further address without a node is', { timeout: 180_000 }, async dead => {

@@ -18,8 +18,12 @@ for (const stream of [process.stdout, process.stderr]) stream.on('error', () => 
 
 const socket = new Socket({ fd: PIPE_FD })
 const pipe = new Pipe<Message>(socket, true)
-// `process.exit` would wait for the threads of a disk that hangs.
-socket.on('close', () => { process.kill(process.pid, 'SIGKILL') })
+socket.on('close', () => {
+  // The pipe has never worked, as on Bun 1.3. The application would take SIGKILL for a lack of memory.
+  if (socket.bytesRead === 0) process.exit(1)
+  // `process.exit` would wait for the threads of a disk that hangs.
+  process.kill(process.pid, 'SIGKILL')
+})
 
 function crash (error: unknown): void {
   pipe.send(['crash', 0, inspect(error)], { lane: AHEAD })
