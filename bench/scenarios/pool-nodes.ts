@@ -59,11 +59,11 @@ export class PoolNodes implements AsyncDisposable {
     }
   }
 
-  /** Returns the cluster ids of a node's copies. A node that has restarted opens them one after another, and is up meanwhile. */
-  async openCopies (index: number): Promise<Map<string, string | undefined>> {
+  /** Returns the cluster ids of a node's copies. Waits for the `wished` ones, because a restarted node is up before it has opened them. */
+  async openCopies (index: number, wished: readonly string[]): Promise<Map<string, string | undefined>> {
     for (const endsAt = performance.now() + STALLED_MS; ; await pause(POLL_MS)) {
       const ids = await this.processes[index].call('copies', null)
-      if (![...ids.values()].includes(undefined) || performance.now() > endsAt) return ids
+      if ([...wished, ...ids.keys()].every(name => ids.get(name) !== undefined) || performance.now() > endsAt) return ids
     }
   }
 

@@ -188,8 +188,12 @@ class PoolRun {
   /** Compares the groups that the processes have joined with the directory. */
   async #checkCopies (when: string): Promise<void> {
     const { nodes } = this
-    const held = await Promise.all(nodes.running.map(async i => ({ peer: nodes.peer(i), ids: await nodes.openCopies(i) })))
-    for (const { name, clusterId, nodes: wished } of await nodes.first.call('placements', null)) {
+    const placements = await nodes.first.call('placements', null)
+    const held = await Promise.all(nodes.running.map(async i => {
+      const peer = nodes.peer(i)
+      return { peer, ids: await nodes.openCopies(i, placements.filter(({ nodes }) => nodes.includes(peer)).map(({ name }) => name)) }
+    }))
+    for (const { name, clusterId, nodes: wished } of placements) {
       const holders = held.filter(({ ids }) => ids.has(name))
       const groups = new Set([this.#groups.get(name), clusterId, ...holders.map(({ ids }) => ids.get(name))])
       if (groups.size > 1) this.#faults.push(`${name} has the groups ${[...groups].join(', ')} when ${when}`)
