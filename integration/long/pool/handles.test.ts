@@ -49,7 +49,7 @@ it.skipIf(IS_SPAWNED)('frees the handles that the program has dropped, and keeps
   expect(await (await pool.open('dropped')).getText('plan')).toBe('pro')
   await (await pool.open('watched')).set('plan', 'pro')
   expect(await event).toMatchObject([{ type: 'set' }])
-  expect(lease.signal.aborted).toBe(false)
+  expect(lease.signal.reason).toBeUndefined()
   await (await pool.open('consumed')).queue('mail').push('hello')
   await vi.waitFor(() => { expect(items).toEqual(['hello']) }, { timeout: 30_000 })
 
