@@ -26,8 +26,9 @@ import type { Configuration } from '../raft/types.js'
  *     Joins of a wait queue that list only a few tickets. Leaders check the absorbed revision that a write names.
  * 14. Notes of log entries, with the ids of their writes. The version of a program's own state machine in the policy.
  *     Streamed snapshots.
+ * 15. The built-in machine as a kind in the policy. The founding time of a group, and its wait for another group of its name.
  */
-export const COMMAND_SET = 14
+export const COMMAND_SET = 15
 
 /** The first command set that has each of these features. */
 export const NEEDED_SETS = {
@@ -36,7 +37,7 @@ export const NEEDED_SETS = {
   followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10,
   uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12, uniformJoins: 12, sharedTicks: 12,
   deadRules: 12, promotions: 12, pausedRuns: 12, delayedReleases: 13, fingerprints: 13, briefJoins: 13, absorbedChecks: 13,
-  writeIds: 14, machineVersions: 14, streamedSnapshots: 14
+  writeIds: 14, machineVersions: 14, streamedSnapshots: 14, builtInKind: 15, waitingGroups: 15
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
