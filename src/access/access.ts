@@ -23,7 +23,7 @@ export interface AccessPorts {
   readonly namespace: string
   /** Peer id of this node. */
   readonly self: string
-  readonly options: Pick<ResolvedJoinOptions, 'admission' | 'keys' | 'poolRights'>
+  readonly options: Pick<ResolvedJoinOptions, 'admission' | 'isLocalOnly' | 'keys' | 'poolRights'>
   readonly clock: Clock
   readonly log: (message: string, ...details: unknown[]) => void
 }
@@ -60,6 +60,15 @@ export class Access {
   }
 
   get isProvisional (): boolean { return this.#policy?.provisional === true }
+
+  /** Whether any peer of any machine may join, without a key. */
+  get admitsAnybody (): boolean {
+    const { admission, isLocalOnly, keys } = this.ports.options
+    return admission === 'open' && keys === undefined && isLocalOnly !== true && !this.isAllowList
+  }
+
+  /** Cluster id of the group that this one waits for. Undefined if it serves. */
+  get waitsFor (): string | undefined { return this.#policy?.merge?.waitsFor?.clusterId }
 
   /** Undefined if the policy was written by a newer version and cannot be read. */
   get policy (): Policy | undefined { return this.#policy }
@@ -319,6 +328,9 @@ export class Access {
 
   #rulesFor (peer: string): PeerRules {
     if (this.#policy === undefined) return NO_RIGHTS
+    // They look for conflicts before a merge. A role would change the rules, which the two groups compare.
+    const { toMerge, voters } = this.#policy.merge?.waitsFor ?? {}
+    if (toMerge === true && voters?.includes(peer) === true) return { policy: emptyPolicy, fallback: 'read' }
     const own = { policy: this.#policy, fallback: this.#default(peer) }
     return this.#pooled?.rulesFor(peer, own) ?? own
   }

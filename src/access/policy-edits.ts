@@ -1,5 +1,5 @@
 import { fromString } from 'uint8arrays/from-string'
-import { InvalidArgumentError, MembershipError, UnavailableError } from '../errors.js'
+import { InvalidArgumentError, MembershipError } from '../errors.js'
 import { checkOneOf, checkOptions } from '../base/arguments.js'
 import { PolicyOp } from '../wire/index.js'
 import { checkClusterId, checkPeer } from '../api/options.js'
@@ -10,6 +10,8 @@ import {
   authorize, checkPolicy, deauthorize, decodePolicy, emptyPolicy, encodePolicy, EVERYBODY, isRole, isTokenName, setRole
 } from './policy.js'
 import { MAX_PREFIX, prefixOfScope, SCOPES } from './scopes.js'
+import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
+import { givenWayError } from '../protocol/given-way.js'
 import { hideSecrets } from '../secrets.js'
 import type { GroupPolicy, Role, RoleOptions } from '../api/api.js'
 import type { Policy } from './policy.js'
@@ -111,6 +113,13 @@ export function establishedPolicy (configuration: Configuration): string | undef
   return provisional === undefined ? undefined : encodePolicy(policy)
 }
 
+/** Returns the policy with a founding time. Undefined if it has one, or has no room for it. */
+export function foundedPolicy (configuration: Configuration, founded: number): string | undefined {
+  const policy = policyOf(configuration)
+  const text = policy.founded === undefined ? encodePolicy({ ...policy, founded }) : undefined
+  return text !== undefined && text.length <= MAX_POLICY_LENGTH ? text : undefined
+}
+
 /**
  * Returns the policy that deletes the namespace. It drops the record of members, so that the text cannot become too long.
  *
@@ -119,9 +128,7 @@ export function establishedPolicy (configuration: Configuration): string | undef
 export function deletedPolicy (configuration: Configuration, namespace: string): string {
   const policy = policyOf(configuration)
   const { retired, accepts = [] } = policy.merge ?? {}
-  if (retired !== undefined) {
-    throw new UnavailableError(`${namespace} is being taken over by another group of its name: try again in a moment`)
-  }
+  if (retired !== undefined) throw givenWayError(namespace, undefined)
   if (accepts.length > 0) {
     throw new MembershipError(`${namespace} was not deleted, because it is merging with cluster ${accepts.join(', ')}: ` +
       'wait for the merge, or cancel it')

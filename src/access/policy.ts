@@ -52,6 +52,11 @@ export interface Policy {
    * by itself.
    */
   readonly provisional?: true
+  /**
+   * Founding time in ms since 1970, which the first leader commits. 0 for a group that is older than command set 15. Absent before that
+   * set, and in the tenants of a pool.
+   */
+  readonly founded?: number
   /** Decisions about merging with other groups of the same name. Absent if there are none. */
   readonly merge?: MergeFacts
   /** Only peers in `authorized` may become members. Absent: the leader's own option decides. */
@@ -84,16 +89,20 @@ export const atLeast = (role: Role, wanted: Role): boolean => ROLES.indexOf(role
 export function isRole (role: unknown): role is Role { return ROLES.some(known => known === role) }
 
 const RETIRED = '"retired":'
+const WAITING = '"waitsFor":'
+const NO_IMPORT = '"accepts":[]'
 const DELETED = '{"deleted":true'
 
 /** Returns whether this policy deletes the namespace. */
 export function isDeleted (policy: string | undefined): boolean { return policy?.startsWith(DELETED) === true }
 
 /**
- * Returns whether a group with this policy is deleted or has merged into another one, so that its log accepts no more commands. Searches
- * the text without decoding it, because this runs for every batch of writes.
+ * Returns whether the log of a group with this policy accepts no commands: the group is deleted, has merged into another one, or waits for
+ * another one and has none to import. Searches the text without decoding it, because this runs for every batch of writes.
  */
-export function closesLog (policy: string | undefined): boolean { return isDeleted(policy) || policy?.includes(RETIRED) === true }
+export function closesLog (policy = ''): boolean {
+  return isDeleted(policy) || policy.includes(RETIRED) || (policy.includes(WAITING) && policy.includes(NO_IMPORT))
+}
 
 /**
  * Returns a digest of the rules about who may join, read and write. Groups with the same rules have the same digest. Empty if there are no
@@ -105,12 +114,13 @@ export function digestOfRules ({ admission, roles }: Policy): string {
 
 /** Encodes a policy. Equal policies result in the same text, so texts can be compared. */
 export function encodePolicy (policy: Policy): string {
-  const { deleted, machineVersion, provisional, merge, admission, authorized, roles, machine, origin, record } = policy
+  const { deleted, machineVersion, provisional, founded, merge, admission, authorized, roles, machine, origin, record } = policy
   return JSON.stringify({
     // `isDeleted` and `machineVersionOf` rely on the places of these two.
     ...(deleted === undefined ? {} : { deleted }),
     ...machineVersionField(machineVersion),
     ...(provisional === undefined ? {} : { provisional }),
+    ...(founded === undefined ? {} : { founded }),
     ...(merge === undefined ? {} : { merge }),
     ...(admission === undefined ? {} : { admission }),
     authorized,
@@ -128,12 +138,12 @@ export function withMachineVersion (policy: string | undefined, machineVersion: 
 
 /** Returns the policy without the facts that no client needs, and that an old one cannot decode. */
 export function policyForClients (
-  { deleted: _deleted, machine: _machine, machineVersion: _version, origin: _origin, ...policy }: Policy
+  { deleted: _deleted, founded: _founded, machine: _machine, machineVersion: _version, origin: _origin, ...policy }: Policy
 ): Policy {
   const { merge, record } = policy
   return {
     ...policy,
-    ...(merge === undefined ? {} : { merge: withoutAncestors(merge) }),
+    ...(merge === undefined ? {} : { merge: withoutAncestors({ ...merge, waitsFor: undefined, conflicts: [], outlived: [] }) }),
     ...(record === undefined ? {} : { record: { removed: record.removed, learners: record.learners, absent: record.absent } })
   }
 }
@@ -149,7 +159,7 @@ export function decodePolicy (text: string): Policy {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new InvalidArgumentError('The policy is not a JSON object')
   }
-  const { deleted, provisional, merge, admission, authorized, roles, machine, machineVersion = 0, origin, members, ...rest } =
+  const { deleted, provisional, founded, merge, admission, authorized, roles, machine, machineVersion = 0, origin, members, ...rest } =
     parsed as Record<string, unknown>
   const unknown = Object.keys(rest)
   if (unknown.length > 0) {
@@ -168,6 +178,7 @@ export function decodePolicy (text: string): Policy {
   if (machine !== undefined && machine !== 'plain' && machine !== 'exactly-once') {
     throw new InvalidArgumentError('The policy has a kind of state machine that this version does not know: upgrade this node')
   }
+  if (founded !== undefined && typeof founded !== 'number') throw new InvalidArgumentError('The founding time of the policy is no number')
   if (origin !== undefined && !isGroupOrigin(origin)) {
     throw new InvalidArgumentError('The policy has an origin that this version does not know: upgrade this node')
   }
@@ -177,6 +188,7 @@ export function decodePolicy (text: string): Policy {
   const policy: Policy = {
     ...(deleted === undefined ? {} : { deleted }),
     ...(provisional === undefined ? {} : { provisional }),
+    ...(founded === undefined ? {} : { founded }),
     ...(merge === undefined ? {} : { merge: readMerge(merge) }),
     ...(admission === undefined ? {} : { admission }),
     authorized: authorized.map(checkedPeer),
@@ -299,22 +311,22 @@ function readRule (value: unknown): RoleRule {
 }
 
 function readMerge (value: unknown): MergeFacts {
-  const { accepts, declines, absorbed, replaced, retired, ancestors, awaited, ...rest } = Object(value) as Record<string, unknown>
+  const { accepts, declines, absorbed, replaced, retired, ancestors, awaited, waitsFor, conflicts, outlived, ...rest } =
+    Object(value) as Record<string, unknown>
   const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id)
   const isList = (ids: unknown): ids is string[] => Array.isArray(ids) && ids.every(isId)
   const isKnown = Object.keys(rest).length === 0 && (retired === undefined || isId(retired)) &&
-    (replaced === undefined || isList(replaced)) &&
+    [replaced ?? [], conflicts ?? [], outlived ?? []].every(isList) && (waitsFor === undefined || isWait(waitsFor)) &&
     [ancestors ?? [], awaited ?? []].every(ids => Array.isArray(ids) && ids.every(isClusterId))
   if (!isKnown || !isList(accepts) || !isList(declines) || !isList(absorbed)) {
     throw new InvalidArgumentError('The policy has facts about merging that this version does not know: upgrade this node')
   }
-  return {
-    accepts, declines, absorbed,
-    ...(replaced === undefined ? {} : { replaced: replaced as string[] }),
-    ...(retired === undefined ? {} : { retired }),
-    ...(ancestors === undefined ? {} : { ancestors: ancestors as string[] }),
-    ...(awaited === undefined ? {} : { awaited: awaited as string[] })
-  }
+  return value as MergeFacts
+}
+
+function isWait (value: unknown): boolean {
+  const { clusterId, voters, toMerge = true } = Object(value) as Record<string, unknown>
+  return isClusterId(clusterId) && Array.isArray(voters) && voters.every(voter => typeof voter === 'string') && toMerge === true
 }
 
 function checkedPeer (peer: unknown): string {

@@ -76,6 +76,8 @@ export interface ResolvedJoinOptions extends PoolHooks {
   readonly keys?: KeyRing
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
+  /** Whether the namespace serves only this machine, because it has no key, and the program has chosen no admission. */
+  readonly isLocalOnly?: boolean
   readonly onSplit?: OnSplit
   readonly clusterId?: string
   readonly backups?: ResolvedBackupOptions
@@ -174,6 +176,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),
+    isLocalOnly: keys === undefined && options.admission === undefined,
     onSplit: resolveOnSplit(options),
     ...hooksIn(options),
     clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId)

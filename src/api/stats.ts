@@ -72,6 +72,11 @@ export interface ClusterStats {
   /** Other groups under this namespace that this node knows of. There should be none: see docs/operating/two-groups.md. */
   readonly otherGroups: readonly OtherGroup[]
   /**
+   * Cluster id of the other group that this one waits for. Meanwhile it refuses writes, renewals and linearizable reads. Absent while
+   * this group serves.
+   */
+  readonly waitsFor?: string | undefined
+  /**
    * Cluster ids of groups that are about to merge into this one. Until they have, this group cannot merge into another one. If such a group
    * is lost for good, call `cancelMerge`. Absent if there are none.
    */

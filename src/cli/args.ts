@@ -21,6 +21,7 @@ import { offlineCommands } from './commands/offline.js'
 import { policyCommands } from './commands/policy.js'
 import { poolCommands } from './commands/pool.js'
 import { poolRestoreCommands } from './commands/pool-restore.js'
+import { quarantineCommands } from './commands/quarantine.js'
 import { queueCommands } from './commands/queue.js'
 import { quotaCommands } from './commands/quota.js'
 import { restoreCommands } from './commands/restore.js'
@@ -58,6 +59,7 @@ export const commands = {
   ...storedBackupCommands,
   ...backupCommands,
   ...compactCommands,
+  ...quarantineCommands,
   ...importCommands,
   ...exportCommands,
   ...restoreCommands,

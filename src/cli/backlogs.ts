@@ -23,9 +23,9 @@ interface Backlog { queue: string, ready: number, oldestReadyFor: number, paused
 /** The queues whose ready items have waited longest, the oldest first. `unreadQueues` says why the list may lack some. */
 export interface Backlogs { backlogs?: Backlog[], unreadQueues?: string }
 
-/** Returns nothing for a namespace without a leader, with a machine of its own, or whose queues the caller may not list. */
-export async function readBacklogs (client: Client, { leader }: ClusterStats, stop: AbortSignal): Promise<Backlogs> {
-  if (leader === undefined) return {}
+/** Returns nothing for a namespace that does not serve, has a machine of its own, or whose queues the caller may not list. */
+export async function readBacklogs (client: Client, { leader, waitsFor }: ClusterStats, stop: AbortSignal): Promise<Backlogs> {
+  if (leader === undefined || waitsFor !== undefined) return {}
   using limit = new LinkedSignal([stop])
   limit.limit(systemClock, LIMIT_MS, () => new UnavailableError(`they were not read within ${LIMIT_MS / 1_000} s`))
   const { signal } = limit

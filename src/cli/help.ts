@@ -24,7 +24,9 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly CommandName[]>> = {
   'Set rights and quotas': ['policy', 'authorize', 'deauthorize', 'role', 'quota'],
   'Back up and restore': ['backup', 'backup ls', 'backup verify', 'backup choose', 'restore'],
   'Manage pools': ['pool status', 'pool ls', 'pool create', 'pool rm', 'pool drain', 'pool backup', 'pool restore', 'pool recover'],
-  'Check, repair and erase data': ['verify', 'inspect', 'compact', 'recover', 'cancel-merge', 'migrate', 'drop-data', 'destroy'],
+  'Check, repair and erase data': [
+    'verify', 'inspect', 'compact', 'recover', 'cancel-merge', 'quarantine', 'migrate', 'drop-data', 'destroy'
+  ],
   'Set up the shell': ['completion']
 }
 

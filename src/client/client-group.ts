@@ -10,6 +10,7 @@ import { requireField } from '../protocol/requests.js'
 import { factsIn } from '../protocol/witnesses.js'
 import type { ClaimCheck } from './claim-check.js'
 import type { CommittedIndex } from './committed-index.js'
+import type { Clock } from '../base/async/clock.js'
 import type { ForeignClusterError } from '../errors.js'
 import type { GroupBinding } from '../api/pool-hooks.js'
 import type { ResolvedClientOptions } from '../api/options.js'
@@ -33,7 +34,12 @@ export interface ClientGroupInit {
   readonly committed?: CommittedIndex
   /** Checks the claim of another group to have taken over this one. Default: the client follows at once. */
   readonly claims?: ClaimCheck | undefined
+  /** With a clock, the client looks for the group that serves before it takes one that waits. */
+  readonly clock?: Pick<Clock, 'now'> | undefined
 }
+
+/** How long a new client that has met only a waiting group looks for the one that serves, in ms. */
+const LOOK_FOR_SERVING_MS = 5_000
 
 /** The peer hosts the namespace, but its group is still forming. */
 export class NotFormedError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
@@ -46,8 +52,8 @@ export function trustedPeers ({ peers, trust }: Pick<ResolvedClientOptions, 'pee
 }
 
 /**
- * The group that a client belongs to: the first one that it meets. The client stays with it, because another group under the same name does
- * not have the client's writes. It changes to another group only if that one has taken over the state, and its own has ended.
+ * The group that a client belongs to: the first serving one that it meets. The client stays with it, because another group under the same
+ * name does not have the client's writes. It changes to another group only if that one has taken over the state, and its own has ended.
  *
  * A cluster id proves nothing, because any peer can name it. So a client that trusts only certain peers believes those, and the members
  * that they name.
@@ -69,6 +75,7 @@ export class ClientGroup {
   /** Peer ids of the members, from the newest committed configuration that a trusted peer has sent. */
   #members: ReadonlySet<string> = new Set()
   #configurationIndex = -1
+  #metWaitingAt: number | undefined
   /** Peer ids that the program's `findPeers` has named last. */
   #found: ReadonlySet<string> = new Set()
 
@@ -134,8 +141,8 @@ export class ClientGroup {
   }
 
   /** Takes a peer's list of the members of its group. Returns false if the peer is in another group than this client. */
-  met ({ clusterId, committed, configurationIndex, electionMs, peers }: PeerList, from: PeerId): boolean {
-    if (clusterId.byteLength === 0) return true
+  met ({ clusterId, committed, configurationIndex, electionMs, peers, waitsFor }: PeerList, from: PeerId): boolean {
+    if (clusterId.byteLength === 0 || this.#looksFor(waitsFor)) return true
     if (this.id === undefined) this.#bind(clusterId)
     if (this.id === undefined || Buffer.compare(this.id, clusterId) !== 0) return false
     if (this.trusts(from)) this.#init.committed?.heard(this.hexId, committed)
@@ -149,6 +156,12 @@ export class ClientGroup {
     this.electionMs = electionMs ?? this.electionMs
     this.#init.onChange?.()
     return true
+  }
+
+  /** Returns whether the client has no group yet, and still looks for the one that a peer's group waits for. */
+  #looksFor (waitsFor: string | undefined): boolean {
+    const now = waitsFor === undefined || this.id !== undefined ? undefined : this.#init.clock?.now()
+    return now !== undefined && now - (this.#metWaitingAt ??= now) < LOOK_FOR_SERVING_MS
   }
 
   /** Finds out whether the refusal of a peer means that the group was deleted. `asks`: also ask the peer for its marker. */
@@ -170,6 +183,9 @@ export class ClientGroup {
     if (peerList.clusterId.byteLength === 0) {
       throw new NotFormedError(`${this.#init.namespace} has not formed yet on peer ${peer.toString()}: ` +
         (peerList.missingPath ?? 'it looks for other nodes of the namespace'))
+    }
+    if (this.#looksFor(peerList.waitsFor)) {
+      throw new NotFormedError(`The group of peer ${peer.toString()} waits for cluster ${peerList.waitsFor}, which this client looks for`)
     }
     this.met(peerList, peer)
     if (this.id === undefined) throw new NotFormedError(`Peer ${peer.toString()} is in a group of ${this.#init.namespace} that was deleted`)

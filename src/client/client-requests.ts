@@ -51,7 +51,8 @@ export class ClientRequests {
     const committed = new CommittedIndex(clock)
     const claims = claimCheckOf({ init, routing, signal }, message => { this.#search.finder.warnOfSplit?.(message) })
     const group = this.#group = new ClientGroup({
-      namespace, port, clusterId, trusts, committed, binding: options.binding, claims, onChange: () => { routing.dropUntrusted() }
+      namespace, port, clusterId, trusts, committed, binding: options.binding, claims, onChange: () => { routing.dropUntrusted() },
+      clock: init.followsNode === true ? undefined : clock
     })
     const parts: RequestParts = { init, routing, group, outage, signal, checkOpen: () => { this.#checkOpen() } }
     this.#sender = new WriteSender(init)

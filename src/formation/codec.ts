@@ -36,6 +36,7 @@ export function encodeView (view: PeerView): Uint8Array {
     machineVersion: view.machineVersion,
     knowsGroup: view.knowsGroup,
     hasBacklog: view.hasBacklog,
+    groupWaits: view.groupWaits,
     floor: view.record.floor,
     promise: toPb(view.record.promise),
     vote: view.record.vote === undefined ? undefined : VOTES[view.record.vote],
@@ -73,6 +74,7 @@ export function decodeView (bytes: Uint8Array): PeerView {
     ...machineVersionField(pb.machineVersion),
     ...(pb.knowsGroup === true ? { knowsGroup: true } : {}),
     ...(pb.hasBacklog === true ? { hasBacklog: true } : {}),
+    ...(pb.groupWaits === true ? { groupWaits: true } : {}),
     // Copied, because the message may be a view of a socket's buffer.
     clusterId: pb.clusterId.length === 0 ? undefined : pb.clusterId.slice()
   }

@@ -302,7 +302,11 @@ export class Formation implements AsyncDisposable {
       for (const [phase, detail] of effects.progress) this.ports.onProgress(phase, detail)
       if (effects.send.length > 0 || onView !== undefined) {
         await this.#joinConvoy()
-        const view = encodeView({ ...core.view(this.#now), ...this.ports.slots.hasBacklog ? { hasBacklog: true } : {} })
+        const view = encodeView({
+          ...core.view(this.#now),
+          ...this.ports.slots.hasBacklog ? { hasBacklog: true } : {},
+          ...this.ports.groupWaits?.() === true ? { groupWaits: true } : {}
+        })
         for (const peer of effects.send) this.#send(peer, view, core.question)
         onView?.(view)
       }

@@ -80,6 +80,8 @@ export interface FormationPorts {
   readonly search?: ((limitMs: number) => Promise<void>) | undefined
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   entryPoints: () => readonly EntryPoint[]
+  /** Returns whether the group of this node waits for another one of its name. Absent: it never does. */
+  readonly groupWaits?: () => boolean
   /** Shared by all namespaces of the node. */
   readonly slots: Pick<FormingSlots, 'convoy' | 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
   /** Shared likewise. Absent: each founding waits for a silent peer anew. */

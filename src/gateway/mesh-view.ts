@@ -48,6 +48,7 @@ export interface NamespaceView {
   readonly backups?: ClusterStats['backups']
   /** Number of other groups under this name. */
   readonly otherGroups: number
+  readonly waitsFor?: string | undefined
   readonly members: readonly MemberView[]
 }
 
@@ -128,6 +129,7 @@ export class MeshView {
       quota: own.quota,
       backups: own.backups,
       otherGroups: otherGroups.length,
+      waitsFor: own.waitsFor,
       members: cluster.members().map(member => {
         const { name, voter, self } = member
         const peer = member.peer.toString()

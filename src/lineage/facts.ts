@@ -1,6 +1,15 @@
 import type { GroupOrigin } from './origin.js'
 import type { Uptime } from './uptime.js'
 
+/** The wait of a group for another one of its name. Meanwhile it refuses writes, renewals and linearizable reads. */
+export interface Wait {
+  readonly clusterId: string
+  /** Peer ids of those voters of the other group that this one admits. They are asked after a restart, and may read this group. */
+  readonly voters: readonly string[]
+  /** This group has stopped writing so that the other one can look for conflicts, and then take over its state. */
+  readonly toMerge?: true
+}
+
 /** The decisions about other groups that a group has committed in its policy. All ids are cluster ids in hex. */
 export interface MergeFacts {
   /** Groups whose state this group will import once they retire. While there are any, this group does not retire itself. */
@@ -23,6 +32,12 @@ export interface MergeFacts {
   readonly ancestors?: readonly string[] | undefined
   /** The ancestors of the groups in `accepts`. Absent before command set 12. */
   readonly awaited?: readonly string[] | undefined
+  /** Needs command set 15, as the next two do. */
+  readonly waitsFor?: Wait | undefined
+  /** Groups that have another value for a key of this one. They merge only if both groups have `onSplit`. */
+  readonly conflicts?: readonly string[] | undefined
+  /** Groups that were restored or recovered from the data of this one while it had a leader, or by a peer that it refuses. */
+  readonly outlived?: readonly string[] | undefined
 }
 
 /**
@@ -41,6 +56,10 @@ export interface GroupFacts extends MergeFacts {
   readonly willingness: Willingness
   /** Digest of the group's rules about who may join, read and write. Empty if it has none. */
   readonly rules: string
+  /** Founding time in ms since 1970, or 0 for a group from before 0.8.0. Undefined while the group lacks command set 15. */
+  readonly founded?: number | undefined
+  /** Time of the restore or recovery that has made this group, in ms since 1970. */
+  readonly restoredAt?: number | undefined
 }
 
 /**
@@ -51,6 +70,7 @@ export const MAX_ACCEPTS = 8
 export const MAX_DECLINES = 64
 const MAX_ABSORBED = 64
 const MAX_ANCESTORS = 64
+const MAX_RIVALS = 16
 
 export const noMerge: MergeFacts = Object.freeze({ accepts: [], declines: [], absorbed: [] })
 
@@ -74,18 +94,34 @@ export function ancestorsOf ({ merge, origin }: { merge?: MergeFacts | undefined
   return joinAncestors(merge?.ancestors ?? [...earlier, ...merge?.absorbed ?? []])
 }
 
-export function mergeFactsOf ({ accepts, declines, absorbed, replaced, retired, ancestors = [], awaited = [] }: MergeFacts): MergeFacts {
+export function mergeFactsOf (facts: MergeFacts): MergeFacts {
+  const { accepts, declines, absorbed, replaced, retired, ancestors = [], awaited = [], waitsFor, conflicts = [], outlived = [] } = facts
   return {
     accepts, declines, absorbed,
     ...(replaced === undefined ? {} : { replaced }),
     ...(retired === undefined ? {} : { retired }),
     ...(ancestors.length === 0 ? {} : { ancestors }),
-    ...(awaited.length === 0 || accepts.length === 0 ? {} : { awaited })
+    ...(awaited.length === 0 || accepts.length === 0 ? {} : { awaited }),
+    ...(waitsFor === undefined || retired !== undefined ? {} : { waitsFor }),
+    ...(conflicts.length === 0 ? {} : { conflicts }),
+    ...(outlived.length === 0 ? {} : { outlived })
   }
 }
 
 /** Returns the facts without the fields that 0.3.0 and older refuse. */
 export function withoutAncestors (facts: MergeFacts): MergeFacts { return mergeFactsOf({ ...facts, ancestors: [], awaited: [] }) }
+
+const withRival = (ids: readonly string[] | undefined, id: string): string[] => [...ids ?? [], id].slice(-MAX_RIVALS)
+
+/** Returns the facts with another group among the `conflicts`. Undefined if it is there already. */
+export function afterConflict (own: MergeFacts, clusterId: string): MergeFacts | undefined {
+  return own.conflicts?.includes(clusterId) === true ? undefined : mergeFactsOf({ ...own, conflicts: withRival(own.conflicts, clusterId) })
+}
+
+/** Returns the facts with another group among the `outlived`. Undefined if it is there already. */
+export function afterOutliving (own: MergeFacts, clusterId: string): MergeFacts | undefined {
+  return own.outlived?.includes(clusterId) === true ? undefined : mergeFactsOf({ ...own, outlived: withRival(own.outlived, clusterId) })
+}
 
 /** Returns the facts with which `own` declines another group. Undefined if it has done so, or has no room for that. */
 export function afterDecline (own: MergeFacts, clusterId: string): MergeFacts | undefined {
@@ -96,7 +132,7 @@ export function afterDecline (own: MergeFacts, clusterId: string): MergeFacts | 
 
 /** Returns the facts with which `own` gives way to another group. Undefined if it has committed a decision already. */
 export function afterRetire (own: MergeFacts, clusterId: string): MergeFacts | undefined {
-  return own.retired !== undefined || own.declines.includes(clusterId) ? undefined : { ...mergeFactsOf(own), retired: clusterId }
+  return own.retired !== undefined || own.declines.includes(clusterId) ? undefined : mergeFactsOf({ ...own, retired: clusterId })
 }
 
 /** Returns the facts that `own` commits once it has all of the other's state. */

@@ -66,12 +66,16 @@ export function nextStep (own: GroupFacts, other: GroupFacts): Step {
  */
 export function loserOf (a: GroupFacts, b: GroupFacts): string | undefined {
   if (a.willingness === 'never' || b.willingness === 'never') return undefined
-  if (!a.provisional && !b.provisional && (a.willingness !== 'always' || b.willingness !== 'always')) return undefined
+  const hasConflict = a.conflicts?.includes(b.clusterId) === true || b.conflicts?.includes(a.clusterId) === true
+  if (!settlesConflicts(a, b) && (hasConflict || (!a.provisional && !b.provisional))) return undefined
   const givesWay = a.provisional === b.provisional ? a.clusterId > b.clusterId : a.provisional
   const [loser, winner] = givesWay ? [a, b] : [b, a]
   // The winner must have the same rules. Otherwise data that only some peers may read would become readable for others.
   return loser.rules === '' || loser.rules === winner.rules ? loser.clusterId : undefined
 }
+
+/** Returns whether the programs of both groups have said what happens to a key with two values. */
+export function settlesConflicts (a: GroupFacts, b: GroupFacts): boolean { return a.willingness === 'always' && b.willingness === 'always' }
 
 /** Returns whether two groups contain data of the same group, or will once they have imported the third groups that they have accepted. */
 function areRelatives (a: GroupFacts, b: GroupFacts): boolean {

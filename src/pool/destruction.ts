@@ -11,10 +11,10 @@ import type { AbortOptions } from '../base/async/signals.js'
  *
  * @throws MembershipError
  */
-export async function checkNoPoolNames (kv: KeyValue, { signal }: AbortOptions): Promise<void> {
-  const { row: settings } = await kv.read(SETTINGS, { signal })
+export async function checkNoPoolNames (kv: KeyValue, options: AbortOptions & { consistency?: 'linearizable' | 'stale' }): Promise<void> {
+  const { row: settings } = await kv.read(SETTINGS, options)
   if (settings === undefined || typeof fieldsOf<Settings>(settings).replicas !== 'number') return
-  for await (const row of kv.rows({ prefix: PLACEMENTS, signal })) {
+  for await (const row of kv.rows({ prefix: PLACEMENTS, ...options })) {
     const { state, nodes } = fieldsOf<Placement>(row)
     if (state === 'deleted' || !Array.isArray(nodes)) continue
     const pool = kv.namespace

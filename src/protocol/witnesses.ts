@@ -77,7 +77,18 @@ export const monotonicTime = (clock: Clock, wallTime: number): number => clock.n
 export function factsIn (message: GroupFactsMessage): GroupFacts {
   const { clusterId, willingness, provisional, rules, accepts, declines, absorbed, replaced, retired, ancestors } = message
   const merge = { accepts, declines, absorbed, replaced, ancestors, ...(retired === undefined ? {} : { retired }) }
-  return { ...merge, clusterId: hex(clusterId), provisional, willingness: WILLINGNESS[willingness] ?? 'never', rules }
+  const facts = { ...merge, clusterId: hex(clusterId), provisional, willingness: WILLINGNESS[willingness] ?? 'never', rules }
+  if (message.precedence === undefined) return facts
+  const { waitsFor, waitsToMerge, ...precedence } = message.precedence
+  const wait = waitsFor === undefined ? undefined : { clusterId: waitsFor, voters: [], ...waitsToMerge ? { toMerge: true as const } : {} }
+  return { ...facts, ...precedence, waitsFor: wait }
+}
+
+/** Returns the part of a response that decides which of two groups waits. */
+export function precedenceOf ({ founded, restoredAt, waitsFor, conflicts = [], outlived = [] }: GroupFacts): GroupFactsMessage['precedence'] {
+  if (founded === undefined) return undefined
+  const wait = { waitsFor: waitsFor?.clusterId, waitsToMerge: waitsFor?.toMerge === true }
+  return { founded, restoredAt, ...wait, conflicts: [...conflicts], outlived: [...outlived] }
 }
 
 /** `made`: the time from the request to the response. */

@@ -330,7 +330,7 @@ function vitalSignsOf (cluster: Cluster): Signs {
   const [{ starting, servingGroup }, internals] = [cluster[PIPE_END], cluster[INTERNALS]]
   return [
     cluster.state(), cluster.leader()?.toString(), cluster.clusterId, starting, servingGroup, internals.whyBehind() === undefined,
-    internals.isChangingLeader(), internals.rollout().isExcused
+    internals.isChangingLeader(), internals.isWaiting(), internals.rollout().isExcused
   ]
 }
 
@@ -344,6 +344,7 @@ function clusterReport (cluster: Cluster): ClusterReport {
     ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), whyBehind: internals.whyBehind(),
     rollout: internals.rollout(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
     isChangingLeader: internals.isChangingLeader(),
+    isWaiting: internals.isWaiting(),
     lagsSince: backups === undefined || backups.lagMs === 0 ? undefined : Date.now() - backups.lagMs,
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }

@@ -67,7 +67,8 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
     const { report } = this.known
     return {
       rollout: () => report.rollout, whyBehind: () => report.whyBehind, readWork: async () => await this.#readWork(),
-      isChangingLeader: () => report.isChangingLeader
+      isChangingLeader: () => report.isChangingLeader,
+      isWaiting: () => report.isWaiting
     }
   }
 

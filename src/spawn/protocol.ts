@@ -29,7 +29,7 @@ export interface HandleReport {
 
 /** `stats` lacks what changes while a namespace is idle: the figures of the node, and the age of the last backup. */
 export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'> &
-  Results<MemberInternals, 'rollout' | 'whyBehind' | 'isChangingLeader'> & {
+  Results<MemberInternals, 'rollout' | 'whyBehind' | 'isChangingLeader' | 'isWaiting'> & {
     /** The wall time from which `backups.lagMs` counts, unless that is 0. */
     readonly lagsSince: number | undefined
   }

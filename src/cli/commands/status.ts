@@ -7,10 +7,13 @@ import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { distinctNamer } from '../node-names.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
+import { waitText } from '../../protocol/given-way.js'
+import { quarantineProblem, readQuarantine } from './quarantine.js'
 import { withClient } from '../with-client.js'
 import { quotaRows } from './quota.js'
 import { nodeOrNamespace, showNodeStatus } from './whole-node.js'
 import type { BackupStats, Client, ClusterStats, RemoteMembers } from '../../api/api.js'
+import type { Quarantined } from './quarantine.js'
 import type { RelayedLink } from '../../api/stats.js'
 import type { Backlogs } from '../backlogs.js'
 import type { Command, Context, Parsed } from '../command.js'
@@ -18,7 +21,8 @@ import type { Command, Context, Parsed } from '../command.js'
 async function showStatus (client: Client, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const stats = await client.stats({ signal })
   const backlogs = await readBacklogs(client, stats, signal)
-  printLines(output, json ? [toJson({ ...stats, ...backlogs })] : statusLines(stats, backlogs))
+  const found = { ...backlogs, ...await readQuarantine(client, stats, signal) }
+  printLines(output, json ? [toJson({ ...stats, ...found })] : statusLines(stats, found))
   return 0
 }
 
@@ -101,7 +105,7 @@ function memberLines (
   ]
 }
 
-function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
+function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): string[] {
   const {
     namespace, clusterId, state, term, leader, commitIndex, appliedIndex, firstIndex, lastIndex, logBytes, progress, provisional,
     faultTolerance, needsDecision, otherGroups, pendingMerges = [], damage, dispute, commandSet, outdated
@@ -121,7 +125,8 @@ function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
     ['applied', String(appliedIndex)],
     ...stats.quota === undefined ? [] : quotaRows(stats.quota),
     ...backupRows(stats.backups),
-    ...backlogTexts(backlogs).map(text => ['backlog', text]),
+    ...backlogTexts(found).map(text => ['backlog', text]),
+    ...found.quarantine === undefined ? [] : [['quarantine', `${found.quarantine.rows} rows from a merge`]],
     ...stats.machineVersion === undefined
       ? []
       : [['machine', `version ${stats.machineVersion}, and this member knows ${stats.knownMachineVersion}`]],
@@ -129,7 +134,10 @@ function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
   ])
   if (stats.joinRefusal !== undefined) lines.push('', `NOT ADMITTED: ${fitAdvice(stats.joinRefusal, 'cli')}`)
   if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)
+  if (stats.waitsFor !== undefined) lines.push('', `WAITING: ${waitText(namespace, stats.waitsFor)}`)
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))
+  const lostValues = quarantineProblem(namespace, found)
+  if (lostValues !== undefined) lines.push('', `TO CHECK: ${lostValues}`)
   for (const other of pendingMerges) {
     lines.push('', `This group waits for cluster ${other} to give way to it. ` +
       `If all nodes of that group are lost for good: raftmesh cancel-merge ${namespace} ${other}`)

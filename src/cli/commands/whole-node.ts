@@ -6,7 +6,8 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { UnavailableError } from '../../errors.js'
-import { stateProblems } from '../../node/service/node-readiness.js'
+import { quarantineProblem, readQuarantine } from './quarantine.js'
+import { stateProblems, WAITS } from '../../node/service/node-readiness.js'
 import { isTransient } from '../../base/failures.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { keyChoice, withKeyRing } from '../key-file.js'
@@ -16,6 +17,7 @@ import { reachNode, reachStartingNode, READY_MS, requestTimeout } from '../reach
 import { UsageError } from '../usage-error.js'
 import { limitsOf, waitForPool, waitForProbe } from './pool-members.js'
 import type { ClusterStats } from '../../api/api.js'
+import type { Quarantined } from './quarantine.js'
 import type { Backlogs } from '../backlogs.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { ReachedNode } from '../reached-node.js'
@@ -48,7 +50,7 @@ export function problemsOf (stats: ClusterStats): string[] {
     stats.machineHang,
     ...faults,
     catchUp !== undefined && (catchUp.lacksRoom === true ? describeCatchUp(catchUp) : 'this node is catching up'),
-    otherGroups.length > 0 && 'another group has the same name',
+    stats.waitsFor === undefined ? otherGroups.length > 0 && 'another group has the same name' : WAITS,
     needsDecision, damage, dispute, stats.snapshotFailure, stats.digestFailure,
     disk !== undefined && disk.state !== 'ok' && 'this node is short of disk space',
     (backups?.state === 'failing' || backups?.state === 'overdue') && `the backups are ${backups.state}`,
@@ -57,7 +59,7 @@ export function problemsOf (stats: ClusterStats): string[] {
   ].filter(problem => typeof problem === 'string')
 }
 
-interface Health extends Backlogs { namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats }
+interface Health extends Backlogs, Quarantined { namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats }
 
 function failedJoins ({ greeting }: ReachedNode): Health[] {
   return Object.entries(greeting?.failedJoins ?? {})
@@ -78,7 +80,9 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
       const names = stats.leader === undefined ? new Map<string, string>() : await nodeNames(client, signal)
       const leaderName = names.get(stats.leader ?? '')
       if (stats.leader !== undefined) leaders.set(namespace, distinctNamer(names)(stats.leader))
-      return { namespace, problems: problemsOf(stats), leaderName, stats, ...await readBacklogs(client, stats, signal) }
+      const quarantined = await readQuarantine(client, stats, signal)
+      const problems = [problemsOf(stats), quarantineProblem(namespace, quarantined) ?? []].flat()
+      return { namespace, problems, leaderName, stats, ...quarantined, ...await readBacklogs(client, stats, signal) }
     } catch (error) {
       signal.throwIfAborted()
       return { namespace, problems: [errorText(error)] }

@@ -19,7 +19,7 @@ export function refusalError (namespace: string, reason: Refusal, detail: string
     case 'invalid-change': return new InvalidArgumentError(`invalid membership change of ${namespace}: ${detail}`)
     case 'closed':
       return new UnavailableError(
-        `${namespace} is being merged into another group of the same name, or deleted, and accepts no writes: try again in a moment`)
+        `${namespace} gives way to another group of the same name, or is deleted, and accepts no writes: try again in a moment`)
     case 'unknown-member': return new InvalidArgumentError(`no such member in ${namespace}: ${detail}`)
   }
 }

@@ -19,6 +19,7 @@ export interface FormationView {
   knowsGroup?: boolean
   hasBacklog?: boolean
   machineVersion?: number
+  groupWaits?: boolean
 }
 
 export namespace FormationView {
@@ -98,6 +99,11 @@ export namespace FormationView {
           w.uint32(obj.machineVersion)
         }
 
+        if (obj.groupWaits != null) {
+          w.uint32(128)
+          w.bool(obj.groupWaits)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -175,6 +181,10 @@ export namespace FormationView {
             }
             case 15: {
               obj.machineVersion = reader.uint32()
+              break
+            }
+            case 16: {
+              obj.groupWaits = reader.bool()
               break
             }
             default: {

@@ -60,6 +60,8 @@ export class FormationCore {
   #outcome: CoreOutcome | undefined
   /** Time since which enough entry peers are in contact. */
   #readyAt: number | undefined
+  /** Time at which this node first found only groups that wait for another one. */
+  #metWaitingAt: number | undefined
   #failedProposals = 0
   #proposeAfter = -Infinity
   #givenUp: readonly string[] = []
@@ -296,6 +298,7 @@ export class FormationCore {
     if (this.#ballot.promise !== undefined) this.#pursue(at, this.#ballot.promise, alive)
     if (this.#outcome !== undefined || this.#ballot.promise !== undefined) return
     this.#endIfRefused(at)
+    if (this.#looksForServingGroup(at, alive)) return
     this.#joinIfFormed(alive)
     if (this.#outcome === undefined) this.#propose(at, alive)
   }
@@ -396,9 +399,18 @@ export class FormationCore {
 
   // --- joining ---
 
+  /** A group that waits is joined only if the one that serves is not found within the timeout, or if the node was told its id. */
+  #looksForServingGroup (at: number, alive: readonly Contact[]): boolean {
+    const [group] = this.#joinable(servingFirst(alive))
+    if (this.#policy === FORCE || this.options.known?.id !== undefined || group === undefined || !isWaiting(group, alive)) return false
+    if (at - (this.#metWaitingAt ??= at) >= this.options.timeout) return false
+    this.#wait(`cluster ${shortId(group[0])} waits for another group of this name, and this node looks for that one`)
+    return true
+  }
+
   #joinIfFormed (alive: readonly Contact[]): void {
     if (this.#policy === FORCE) return
-    const groups = this.#joinable(groupsOf(alive))
+    const groups = this.#joinable(servingFirst(alive))
     if (groups.length === 0) return
     if (groups.length > 1) {
       const ids = groups.map(([id]) => shortId(id))
@@ -560,6 +572,14 @@ function groupsOf (contacts: readonly Contact[]): Group[] {
     groups.set(id, [...groups.get(id) ?? [], peer])
   }
   return [...groups].sort(([a], [b]) => a < b ? -1 : 1).map(([id, via]) => [new Uint8Array(Buffer.from(id, 'hex')), via])
+}
+
+function isWaiting ([clusterId]: Group, contacts: readonly Contact[]): boolean {
+  return contacts.some(({ view }) => view.groupWaits === true && sameBytes(view.clusterId, clusterId))
+}
+
+function servingFirst (contacts: readonly Contact[]): Group[] {
+  return groupsOf(contacts).sort((a, b) => Number(isWaiting(a, contacts)) - Number(isWaiting(b, contacts)))
 }
 
 /** Returns the founder sets without this node that others have promised and that are not founded yet. */

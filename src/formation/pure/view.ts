@@ -28,6 +28,8 @@ export interface PeerView {
   readonly knowsGroup?: true
   /** Many namespaces of the node wait for a search of the DHT. */
   readonly hasBacklog?: true
+  /** The group of the node waits for another one of its name. */
+  readonly groupWaits?: true
 }
 
 /** Policy of a node that founds with all nodes that it finds. */

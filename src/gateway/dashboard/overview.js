@@ -14,6 +14,7 @@ export function problemOf (group) {
   if (joinRefusal !== undefined) return { level: 'bad', text: `Not admitted: ${joinRefusal}` }
   if (missingPath !== undefined) return { level: 'bad', text: `No leader here: ${missingPath}` }
   if (state === 'failed') return { level: 'bad', text: 'The group has failed on this node. The log of the node has the cause' }
+  if (group.waitsFor !== undefined) return { level: 'bad', text: 'The group waits for another one of its name, so nothing can be written' }
   if (otherGroups > 0) return { level: 'bad', text: 'There is a second group under this name. They share no data' }
   if (state === 'forming') return { level: 'warn', text: 'The group is forming' }
   if (faultTolerance < 0) return { level: 'bad', text: `The majority of the voters is lost, so nothing can be written${why}` }

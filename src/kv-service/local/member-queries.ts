@@ -9,6 +9,7 @@ import { LeaseRights } from '../../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
 import { SET_POLL_FACTOR } from '../../net/peers/poll-limit.js'
+import { givenWayError } from '../../protocol/given-way.js'
 import { isFirstHop } from '../../protocol/leader-call.js'
 import { isWait, queryNames, withoutStaleness } from '../../protocol/queries.js'
 import { queryCodecs } from '../../protocol/query-codec.js'
@@ -55,7 +56,7 @@ export interface MemberQueriesInit {
   readonly share: Share
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state'>
-  readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor'> & LeaseAccess
+  readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor' | 'waitsFor'> & LeaseAccess
   readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
   /** Exists if the program has given the option `query`. */
   readonly machineQueries?: MachineQueries | undefined
@@ -137,6 +138,7 @@ export class MemberQueries {
       if (sender !== undefined) this.init.workers.serves(sender.by)
       return await this.#atLeader(query, 'a keep-alive', options, async group => {
         const kept = group.closed ? [] : await this.#keepAlive(query, options, sender)
+        this.#checkNotWaiting()
         // No lease outlives its group, which may have closed meanwhile.
         if (group.closed) return query.leases.map(id => ({ id, ttl: 0 }))
         this.init.workers.kept(query.leases, arrivedAt)
@@ -274,7 +276,11 @@ export class MemberQueries {
   ): Promise<Answer<K>> {
     const codec = queryCodecs[query.type as K]
     return await this.init.callLeader({
-      what, write, here,
+      what, write,
+      here: async (group, ms) => {
+        this.#checkNotWaiting()
+        return await here(group, ms)
+      },
       action: codec.encodeRequest(query),
       read: (response, peer) => codec.decodeResponse(response, peer, query)
     }, options)
@@ -412,8 +418,13 @@ export class MemberQueries {
   /** The group that takes over counts on from above the last revision of this one, and a watch cannot go on from there. */
   #checkNotTakenOver (): void {
     const { group, namespace } = this.init.member
-    if (group?.closed !== true) return
-    throw new UnavailableError(`${namespace} is being taken over by another group of its name: try again in a moment`)
+    this.#checkNotWaiting()
+    if (group?.closed === true) throw givenWayError(namespace, undefined)
+  }
+
+  #checkNotWaiting (): void {
+    const { access: { waitsFor }, member: { namespace } } = this.init
+    if (waitsFor !== undefined) throw givenWayError(namespace, waitsFor)
   }
 
   get #longPages (): TaskLimit { return this.#madeLongPages ??= new TaskLimit(LONG_PAGES_AT_ONCE) }

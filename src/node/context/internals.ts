@@ -66,6 +66,8 @@ export interface MemberInternals {
   whyBehind: () => string | undefined
   /** Whether the member waits for the leader of a new term. It is false again after two election timeouts. */
   isChangingLeader: () => boolean
+  /** Returns whether the group waits for another one of its name. */
+  isWaiting: () => boolean
   /** Returns the queues, cron jobs and locks of the namespace. The result is empty unless the member leads. */
   readWork: () => Promise<WorkReading>
 }

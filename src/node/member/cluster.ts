@@ -132,7 +132,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { host } = this
     return {
       rollout: () => host.formation.rollout, whyBehind: () => host.whyBehind, readWork: async () => await host.kv.readWork(),
-      isChangingLeader: () => host.openGroup?.isChangingLeader === true
+      isChangingLeader: () => host.openGroup?.isChangingLeader === true,
+      isWaiting: () => host.member.group !== undefined && host.access.waitsFor !== undefined
     }
   }
 
@@ -380,6 +381,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
       })
     const lost = (stats.unreachable ?? []).map(peer => [peer, node.engine?.network.downSince?.(peer)]).filter(([, at]) => at !== undefined)
     if (lost.length > 0) Object.assign(stats, { unreachableSince: Object.fromEntries(lost) })
+    if (group !== undefined && access.waitsFor !== undefined) Object.assign(stats, { waitsFor: access.waitsFor })
     if (formation.missingPath !== undefined) Object.assign(stats, { missingPath: formation.missingPath })
     if (membership?.joinRefusal !== undefined) Object.assign(stats, { joinRefusal: membership.joinRefusal })
     if (this.host.options.isOptional || node.pools.hasOptional(this.namespace)) Object.assign(stats, { optional: true })

@@ -40,6 +40,7 @@ import { MachineQueries } from '../../kv-service/local/machine-queries.js'
 import { MemberQueries } from '../../kv-service/local/member-queries.js'
 import { CronWorkerPresence } from '../../kv-service/leader/cron-worker-presence.js'
 import { deletedError, untilDeleted } from '../../protocol/deletion.js'
+import { waitText } from '../../protocol/given-way.js'
 import { requireField } from '../../protocol/requests.js'
 import { checkNoPoolNames } from '../../pool/destruction.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
@@ -173,7 +174,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       member, node, options, route, access, peers, guest: () => this.guest, revision: () => this.kv.revision, state: () => this.kv.state,
       checkGone: async clusterId => { await this.merger.checkGone(clusterId) },
       openGroup: () => this.openGroup,
-      checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
+      checkDestroy: async ({ signal }) => {
+        const consistency = access.waitsFor === undefined ? 'linearizable' : 'stale'
+        if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal, consistency })
+      },
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
     }
     this.callLeader = (call, limits) => callLeaderWith(calls, call, limits)
@@ -691,6 +695,13 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const clusterId = this.clusterId as string
     if (list.length > 0) this.node.warn(splitWarning(this.namespace, clusterId, list), 'split')
     this.emit('split', { clusterId, otherGroups: list })
+    this.merger.changed()
+  }
+
+  onWait (): void {
+    const wait = this.access.policy?.merge?.waitsFor
+    if (wait === undefined) logInfo(this.log, 'this group waits for no other one any more')
+    else if (wait.toMerge !== true) this.node.warn(waitText(this.namespace, wait.clusterId), 'split')
     this.merger.changed()
   }
 

@@ -64,6 +64,8 @@ export interface GroupHost extends MemberParts, MembershipHost {
   /** Called when the group has applied a command that was not in the log at its opening. */
   noteUse: () => void
   onGroupFailure: (error: Error) => void
+  /** Called when the group has begun to wait for another one, or has stopped waiting. */
+  onWait: () => void
   emit: <T>(type: keyof ClusterEvents, detail: T) => void
 }
 
@@ -92,6 +94,8 @@ export class OpenGroup {
   /** Whether the log was closed at the last change of leader or configuration. */
   #wasLogClosed = false
   #isRecordingKind = false
+  /** Cluster id of the group that this one waited for at the last change of the configuration. */
+  #waitedFor: string | undefined
   /** Exists while this member has no leader. */
   #outage: (() => void) | undefined
   readonly #stalls = new Stalls()
@@ -201,6 +205,7 @@ export class OpenGroup {
     // A leader that was announced before the membership was ready for it is announced again.
     const { leader, role, term } = group.status()
     this.#onLeader(announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
+    this.#noteWait()
     this.#checkDeleted()
     if (member.isStopping) this.stopWork()
   }
@@ -438,7 +443,15 @@ export class OpenGroup {
     kv.wakeWatches()
     node.balancer?.changed()
     host.emit('members', { members: viewMembers(group, peers.addressesOf, node.names), index })
+    this.#noteWait()
     this.#checkDeleted()
+  }
+
+  #noteWait (): void {
+    const { waitsFor } = this.host.access
+    if (waitsFor === this.#waitedFor) return
+    this.#waitedFor = waitsFor
+    this.host.onWait()
   }
 
   #recordMachineKind (): void {

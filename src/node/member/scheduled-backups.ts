@@ -94,7 +94,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
     }
   }
   const isWanted = (): boolean => pool?.isNamed(clusterId) !== false
-  const barrier: BackupMaker['barrier'] = async signal => await reads.barrier({ timeoutMs: requestMs, signal })
+  const barrier: BackupMaker['barrier'] = async signal => await reads.barrier({ timeoutMs: requestMs, signal, isForBackup: true })
   const checkStanding = async (caller: AbortSignal): Promise<string | undefined> => {
     let groups = await use(async (signal, onActivity) => await store.groups(namespace, { signal, onActivity }), caller)
     retention.onListing(groups)

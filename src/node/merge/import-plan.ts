@@ -5,6 +5,7 @@ import { decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-ro
 import { encodeLink } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeItem, QUEUE_ROWS, queueKeys, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import { decodeTimeline, NO_TIMELINE } from '../../machine/kv/rules/queue-timeline.js'
+import { isProgramKey, isSameValue, QUARANTINE } from '../../recipes/quarantine.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import { decodeRetention, RETENTION_ROW } from '../../recipes/shared/retention.js'
 import type { IdPage } from './other-ids.js'
@@ -57,13 +58,19 @@ const CLOCK = /^\0clock\//
 const CRON_STATE = /^\0cron\/(?:progress|run|worker)\//
 
 /** Prefix of the values of another group that lost a conflict: `\0merged/<cluster id>\0`, followed by the key. */
-export function quarantinePrefix (source: string): Uint8Array { return ownPrefix('merged', source) }
+export function quarantinePrefix (source: string): Uint8Array { return new TextEncoder().encode(`${QUARANTINE}${source}\0`) }
 
 /** Key under which a row of another group is kept in quarantine. */
 export function quarantineKey (source: string, key: Uint8Array): Uint8Array { return Buffer.concat([quarantinePrefix(source), key]) }
 
 /** Key of the row that holds the progress of an import. */
 export function progressKey (source: string): Uint8Array { return ownPrefix('merging', source) }
+
+/** Returns whether the import of a row would drop a value that a program has written. Keys with a lease end in any case. */
+export async function isConflict (row: KvRow, own: (key: Uint8Array) => Promise<KvRow | undefined>): Promise<boolean> {
+  const here = row.lease === 0 && isProgramKey(row.key) ? await own(row.key) : undefined
+  return here !== undefined && !isSameValue(row.key, here.value, row.value)
+}
 
 /** Returns the last key that was imported, whether only ids are left, and whether the import is complete. */
 export function readProgress (row: KvRow | undefined): { after: Uint8Array | undefined, atIds: boolean, done: boolean } {
@@ -118,7 +125,7 @@ export async function planImport (
     else if (kind.type === 'retention') then.push(...largerRetention(row, await own(row.key), compare))
     else if (kind.type === 'row' || kind.type === 'keep') {
       const here = await own(row.key)
-      if (here !== undefined && Buffer.compare(here.value, row.value) === 0) continue
+      if (here !== undefined && isSameValue(row.key, here.value, row.value)) continue
       // A queue that has only seen a progress has this row too, without a setting.
       const isUnset = here === undefined || (kind.type === 'keep' && !isKeeping(here))
       const { ops, holdsForLaterWrites } = isUnset ? takenOver(row, ttl) : await settle(source, here, row, onSplit, ttl)

@@ -1,7 +1,7 @@
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
-import { planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
+import { isConflict, planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
 import { readItemTies, readItemTimings, usedSequences } from './other-items.js'
@@ -25,6 +25,16 @@ export interface ImporterPorts {
 
 /** Maximum number of rows in one command. */
 const MAX_ROWS = 500
+
+/** Returns the first key of a program that has different values in the two groups. */
+export async function findConflict ({ read, own }: Pick<ImporterPorts, 'own' | 'read'>): Promise<Uint8Array | undefined> {
+  for (let after: Uint8Array | undefined; ;) {
+    const { rows, more } = await read(after)
+    for (const row of rows) if (await isConflict(row, own)) return row.key
+    if (!more) return undefined
+    after = rows.at(-1)?.key
+  }
+}
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {

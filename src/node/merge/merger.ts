@@ -3,21 +3,26 @@ import { Repeater } from '../../base/async/repeater.js'
 import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
-import { nextMergeFacts, nextStep } from '../../lineage/relation.js'
-import { afterDecline, afterRetire, ancestorsOf, factsAfterImport, noMerge, WILLINGNESS, withoutAncestors } from '../../lineage/facts.js'
+import { nextMergeFacts, nextStep, relationOf, settlesConflicts } from '../../lineage/relation.js'
+import {
+  afterConflict, afterDecline, afterRetire, ancestorsOf, factsAfterImport, noMerge, WILLINGNESS, withoutAncestors
+} from '../../lineage/facts.js'
 import { emptyRecord, isRemoved } from '../../formation/index.js'
 import { respondToClaim } from '../../lineage/claims.js'
-import { adoptQuota, importState, raiseRevision } from './importer.js'
+import { adoptQuota, findConflict, importState, raiseRevision } from './importer.js'
+import { SplitWait } from './split-wait.js'
+import { showKey } from '../../api/validate.js'
 import { OtherGroupReader } from './other-group-reader.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
 import { allMembers, peerPart } from '../../protocol/group-view.js'
-import { ClaimWitnesses } from '../../protocol/witnesses.js'
+import { ClaimWitnesses, precedenceOf } from '../../protocol/witnesses.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { ImporterPorts } from './importer.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
 import type { ClaimWitnessesInit } from '../../protocol/witnesses.js'
 import type { Member } from '../../lineage/claims.js'
+import type { WaitingMember } from './split-wait.js'
 import type { GroupUptime } from './group-uptime.js'
 import type { Access } from '../../access/access.js'
 import type { OtherGroup } from '../../api/api.js'
@@ -33,14 +38,16 @@ import type { Log } from '../../base/log.js'
 const LOOK_MS = 1_000
 /** Bounded, because an attacker can generate any number of cluster ids. */
 const MAX_REPORTED = 16
+/** The founding time of a group whose first leader has not committed it yet. */
+const JUST_FOUNDED = Number.MAX_SAFE_INTEGER
 
 export interface MergerInit extends Omit<ClaimWitnessesInit, 'self'>, Pick<Member, 'chosen' | 'isLeading' | 'self'> {
   /** The other groups in sight. */
   readonly otherGroups: () => readonly OtherGroup[]
   /** Peers that may host the namespace, in any group. */
   readonly candidates: () => readonly string[]
-  readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit'>
-  readonly access: Pick<Access, 'checkJoin' | 'holdsAll'>
+  readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit' | 'poolRights'>
+  readonly access: Pick<Access, 'admitsAnybody' | 'checkJoin'>
   /** The group of this node. Undefined while it is not open. */
   readonly group: () => GroupHandle | undefined
   /** Cluster id of that group. Undefined while forming. */
@@ -63,7 +70,8 @@ export interface MergerInit extends Omit<ClaimWitnessesInit, 'self'>, Pick<Membe
 
 /**
  * Makes one group of two that have the same name, by the rules in src/lineage/. Every member looks at the other groups while any are in
- * sight. The leader commits what its group does next. Each member moves by itself once the other group has the state of its group.
+ * sight. The leader commits what its group does next, and whether it waits. Each member moves by itself once the other group has the
+ * state of its group.
  *
  * Nothing is stored here, and no peer can ask for anything: a member acts on what a majority of the other group's voters has committed.
  */
@@ -71,6 +79,7 @@ export class Merger {
   readonly #repeater: Repeater
   readonly #witnesses: ClaimWitnesses
   readonly #reader: OtherGroupReader
+  readonly #wait: SplitWait
   readonly #declined = new LazySet<string>()
   /** Cluster ids of the other groups that had a proven majority at the last look, and had not retired. */
   #majorities: string[] = []
@@ -83,12 +92,22 @@ export class Merger {
     }
     this.#witnesses = new ClaimWitnesses(init)
     this.#reader = new OtherGroupReader(this.#witnesses)
+    this.#wait = new SplitWait(clock)
     this.#repeater = new Repeater(clock, async ({ signal }) => await this.#examineOthers(signal), onError, LOOK_MS)
   }
 
-  /** Another group has come into sight, or has gone. */
+  /** Another group has come into sight or has gone, or this group has begun to wait. */
   changed (): void {
-    if (this.init.otherGroups().length > 0) this.#repeater.kick()
+    if (this.#others().length > 0) this.#repeater.kick()
+  }
+
+  /** Returns the groups in sight, and the one that this group waits for. */
+  #others (): readonly OtherGroup[] {
+    const inSight = this.init.otherGroups()
+    const group = this.init.group()
+    const wait = group && policyOf(group.status().configuration).merge?.waitsFor
+    if (wait === undefined || inSight.some(({ clusterId }) => clusterId === wait.clusterId)) return inSight
+    return [...inSight, { clusterId: wait.clusterId, peers: wait.voters.filter(peer => peer !== this.init.self) }]
   }
 
   async close (): Promise<void> { await this.#repeater.stop() }
@@ -140,6 +159,7 @@ export class Merger {
       majorities: this.#majorities.filter(id => this.init.otherGroups().some(other => other.clusterId === id)),
       lastEntries: predecessors.flatMap(({ clusterId, time }) => time === undefined ? [] : [{ clusterId, time }]),
       uptime: this.init.uptime().encode(),
+      precedence: precedenceOf(facts),
       ...(retired === undefined ? {} : { retired }),
       ...(founder === undefined || index === undefined ? {} : { recovery: { from, founder, index } })
     }
@@ -159,38 +179,67 @@ export class Merger {
       clusterId: hex(group.clusterId),
       provisional: policy.provisional === true,
       willingness: this.#willingness,
-      rules: digestOfRules(policy)
+      rules: digestOfRules(policy),
+      founded: commandSetOf(configuration) < NEEDED_SETS.waitingGroups ? undefined : policy.founded ?? JUST_FOUNDED,
+      restoredAt: policy.origin?.at
     }
   }
 
   async #examineOthers (signal: AbortSignal): Promise<number> {
     const group = this.init.group()
-    const majorities: string[] = []
-    if (group !== undefined && this.init.mayMove()) {
-      for (const { clusterId, peers } of this.init.otherGroups()) {
-        const other = await this.#witnesses.prove(clusterId, peers, signal)
-        if (other === undefined || this.init.group() !== group) continue
-        if (other.facts.retired === undefined) majorities.push(clusterId)
-        await this.#act(group, other, signal)
-      }
+    const isCurrent = (): boolean => this.init.group() === group && this.init.mayMove()
+    const looks = isCurrent() && group !== undefined ? this.#others() : []
+    const proofs = await Promise.all(looks.map(async ({ clusterId, peers }) => await this.#witnesses.prove(clusterId, peers, signal)))
+    const others = proofs.filter(other => other !== undefined)
+    this.#majorities = others.filter(({ facts }) => facts.retired === undefined).map(({ facts }) => facts.clusterId)
+    if (group !== undefined) {
+      if (isCurrent() && this.#mayWait(group)) await this.#wait.update(this.#asMember(group, signal), others)
+      for (const other of others) if (isCurrent()) await this.#act(group, other, signal)
     }
-    this.#majorities = majorities
     // `changed` starts the next look if no other group is in sight now.
-    return this.init.otherGroups().length > 0 ? LOOK_MS : 1e9
+    return this.#others().length > 0 ? LOOK_MS : 1e9
+  }
+
+  /** The tenants of a pool follow only its directory. */
+  #mayWait (group: GroupHandle): boolean {
+    const { founded, retired } = this.#factsOf(group, group.status().configuration)
+    return founded !== undefined && retired === undefined && this.init.options.poolRights === undefined
+  }
+
+  /**
+   * Returns whether this group may take over another one without dropping a value. The check begins once the other group has stopped
+   * writing, if it can. A conflict is committed, so that neither group tries again.
+   */
+  async #isFreeOfConflicts (group: GroupHandle, own: GroupFacts, other: Proven, signal: AbortSignal): Promise<boolean> {
+    const { clusterId, founded, waitsFor, accepts } = other.facts
+    if (own.founded === undefined || settlesConflicts(own, other.facts) || relationOf(own, other.facts) !== 'loser') return true
+    if (founded !== undefined && (waitsFor === undefined || accepts.length > 0)) return false
+    const key = await findConflict(this.#rowsOf(other, signal))
+    if (key === undefined) return true
+    this.#report('none', clusterId, `the two groups have different values for ${showKey(key)}, so they merge only with the option onSplit`)
+    await this.#commit(group, [], now => afterConflict(now, clusterId))
+    this.#repeater.kick()
+    return false
+  }
+
+  #rowsOf (other: Proven, signal: AbortSignal): Pick<ImporterPorts, 'own' | 'read'> {
+    return { own: async key => await this.init.ownRow(key, signal), read: async behind => await this.#reader.rows(other, behind, signal) }
   }
 
   async #act (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
     const { clusterId } = other.facts
-    const step = nextStep(this.#factsOf(group, group.status().configuration), other.facts)
+    const own = this.#factsOf(group, group.status().configuration)
+    const step = nextStep(own, other.facts)
     if (step === 'move') return await this.#considerMove(group, other, signal)
     if (step === 'apart') return this.#report(step, clusterId)
     if (step === 'none' || !this.init.isLeading()) return
     if ((step === 'accept' || step === 'retire') && !await this.#admits(other, signal)) return
+    if (step === 'accept' && !await this.#isFreeOfConflicts(group, own, other, signal)) return
     this.#report(step, clusterId)
     if (step === 'import') await this.#import(group, other, signal)
-    const readers = step === 'retire' ? other.voters.filter(peer => !this.init.access.holdsAll(peer, 'read')) : []
+    const readers = step === 'retire' && own.rules !== '' ? other.voters : []
     const factsAfter = step === 'import' ? factsAfterImport : nextMergeFacts
-    await this.#commit(group, readers, own => nextStep(own, other.facts) === step ? factsAfter(own, other.facts) : undefined)
+    await this.#commit(group, readers, now => nextStep(now, other.facts) === step ? factsAfter(now, other.facts) : undefined)
   }
 
   /** The other group says that it has the state of this one, from a merge or from a recovery. */
@@ -210,12 +259,18 @@ export class Merger {
     if (this.init.group() === group) this.init.onAbsorbed(fromString(clusterId, 'base16'))
   }
 
-  #asMember (group: GroupHandle, signal: AbortSignal): Member {
+  #asMember (group: GroupHandle, signal: AbortSignal): Member & WaitingMember {
     const { self, chosen, options, isLeading, uptime, access } = this.init
     return {
       self, chosen, isLeading, uptime,
       declined: this.#declined,
       hasKey: options.keys !== undefined,
+      isOpen: access.admitsAnybody,
+      own: () => {
+        const { configuration } = group.status()
+        return { facts: this.#factsOf(group, configuration), voters: configuration.voters.map(peerPart) }
+      },
+      commit: async change => { await this.#commit(group, [], change) },
       status: () => group.status(),
       factsOf: configuration => this.#factsOf(group, configuration),
       askFellows: async () => await this.#askFellows(group, signal),
@@ -275,8 +330,7 @@ export class Merger {
       wall: has(NEEDED_SETS.dates) ? undefined : () => this.init.clock.wall(),
       source: other.facts.clusterId,
       propose,
-      own: async key => await this.init.ownRow(key, signal),
-      read: async behind => await this.#reader.rows(other, behind, signal)
+      ...this.#rowsOf(other, signal)
     }, this.init.options.onSplit ?? 'keep-both')
     if (has(NEEDED_SETS.quotas) && !this.init.hasQuota()) {
       const limits = await this.#reader.quota(other, signal)
@@ -296,7 +350,7 @@ export class Merger {
 
 const STEP_TEXTS: Readonly<Record<Step, string>> = {
   none: 'nothing is to be done',
-  apart: 'both have data of the same earlier group, which a merge would repeat. So both stay until you decide',
+  apart: 'both have data of the same earlier group, which a merge would repeat. So you must choose one',
   accept: 'this group takes over its state once it has retired',
   decline: 'this group is established now, and no longer gives way to it',
   withdraw: 'this group does not take over its state any more',

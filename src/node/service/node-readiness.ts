@@ -8,13 +8,14 @@ import type { KnownPools } from '../context/node-pools.js'
 
 export const SHUTTING_DOWN = 'it is shutting down'
 export const NOT_JOINED = 'this node has not joined it yet'
+export const WAITS = 'its group waits for another group of the same name'
 export const POOL_NOT_OPEN = 'this node has not opened the pool yet'
 
 /** Returns the internals of a member's handle. A program's own implementation of `Cluster` counts as caught up, and has no queues. */
 export function memberInternals (cluster: Cluster & Partial<WithInternals<MemberInternals>>): MemberInternals {
   return cluster[INTERNALS] ?? {
     rollout: () => ({ isOptional: false, isExcused: false }), whyBehind: () => undefined, readWork: async () => ({ queues: [], jobs: [] }),
-    isChangingLeader: () => false
+    isChangingLeader: () => false, isWaiting: () => false
   }
 }
 
@@ -31,7 +32,11 @@ export function whyNotServing (cluster: Cluster, hasLeader = cluster.leader() !=
     const { catchUp, disk } = cluster.stats()
     return disk?.state === 'full' ? NO_ROOM_TO_JOIN : withCatchUp('this node is joining', catchUp)
   }
-  return stateProblems(state, hasLeader).at(0) ?? memberInternals(cluster).whyBehind()
+  return stateProblems(state, hasLeader).at(0) ?? whyWaiting(cluster) ?? memberInternals(cluster).whyBehind()
+}
+
+function whyWaiting (cluster: Cluster | undefined): string | undefined {
+  return cluster !== undefined && memberInternals(cluster).isWaiting() ? WAITS : undefined
 }
 
 /** Like {@link whyNotServing}, but ignores a change of the leader. Otherwise each handover would make all replicas unready together. */
@@ -92,7 +97,9 @@ function whyGroupsNotReady ({ raft, pools }: ReadinessFacts): Array<Required<Pic
       .map(({ name }) => ({ namespace: name, why: 'this node has not found the directory of the pool yet' })),
     ...raft.namespaces().flatMap(namespace => {
       const cluster = raft.joined(namespace)
-      const why = pools.manages(namespace) ? whyStranded(cluster) : cluster === undefined ? NOT_JOINED : whyUnready(cluster)
+      const why = pools.manages(namespace)
+        ? whyStranded(cluster) ?? whyWaiting(cluster)
+        : cluster === undefined ? NOT_JOINED : whyUnready(cluster)
       return why === undefined ? [] : [{ namespace, why }]
     })
   ]
@@ -102,7 +109,7 @@ function whyGroupsNotReady ({ raft, pools }: ReadinessFacts): Array<Required<Pic
 function isSpared ({ raft, pools, wasReady }: ReadinessFacts, namespace: string): boolean {
   const cluster = raft.joined(namespace)
   const { isOptional = false, isExcused = false } = cluster === undefined ? {} : memberInternals(cluster).rollout()
-  return (isOptional || pools.hasOptional(namespace)) && (wasReady || isExcused)
+  return (isOptional || pools.hasOptional(namespace)) && (wasReady || isExcused || whyWaiting(cluster) !== undefined)
 }
 
 function whyNodeNotReady ({ raft, isStopping, isDiskStalled }: ReadinessFacts): string | undefined {

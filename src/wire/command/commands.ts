@@ -11,7 +11,7 @@ import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, LeaseClaims, Refused, Request, Response, Row, WriteId } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 11
+export const COMMAND_MINOR = 12
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384

@@ -84,7 +84,7 @@ class Member {
         }
       },
       otherGroups: () => this.isInSight ? [{ clusterId: OTHER, peers: others.slice(0, 1) }] : [],
-      access: { checkJoin: this.checkJoin, holdsAll: () => true },
+      access: { checkJoin: this.checkJoin, admitsAnybody: false },
       stamp: command => command,
       hasQuota: () => false,
       ownRow: async () => undefined,

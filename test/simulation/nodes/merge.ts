@@ -13,13 +13,14 @@ import type { SeedResult } from '../suites.js'
 const NAME = '/raft/n1'
 const MERGE_MS = 60_000
 const OPERATOR_MS = 500
+const CALM_MS = 10_000
 const TAIL = 120
 /** Faults without disk damage. If half of a small group is lost, it cannot merge, which is correct. */
 const FAULTS: readonly FaultKind[] = ['crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'transfer', 'clockJump', 'snapshot']
 
 interface Acknowledged { readonly key: string, readonly value: string }
 
-function drawMergePlan (random: Random): Plan {
+function drawMergePlan (random: Random, kind: Kind): Plan {
   const base = drawPlan(random)
   const size = random.pick([1, 1, 2, 3])
   const [template] = base.namespaces
@@ -30,6 +31,7 @@ function drawMergePlan (random: Random): Plan {
     // Provisional groups, like those that mode `auto` founds.
     namespaces: ['east', 'west'].map((half, n) => ({
       ...template, name: NAME, group: `${NAME} ${half}`, mode: 'auto' as const, provisional: true,
+      ...kind === 'settled' ? { onSplit: 'keep-both' as const } : {},
       founders: Array.from({ length: size }, (_, i) => n * size + i), late: [], learners: []
     })),
     founded: true,
@@ -41,25 +43,38 @@ function drawMergePlan (random: Random): Plan {
   }
 }
 
-/** Lets two meshes with a provisional group each meet during faults. They must end as one group with all acknowledged writes. */
+/**
+ * Whether both sides write the same keys, and whether their programs have `onSplit`. Seeds take turns.
+ *
+ * - `settled`: both. They merge, and one of two values goes to quarantine.
+ * - `apart`: neither. They merge.
+ * - `conflict`: the same keys without `onSplit`. They do not merge, and one of them waits.
+ */
+const KINDS = ['conflict', 'settled', 'apart'] as const
+type Kind = typeof KINDS[number]
+
+/** Lets two meshes with a provisional group each meet during faults. In the end one group serves, and no acknowledged write is lost. */
 export function runMerge (seed: number, { faults = true }: { faults?: boolean } = {}): SeedResult {
   assertDrains()
   const lines: string[] = []
   try {
-    const plan = drawMergePlan(new Random(seed))
+    const kind = KINDS[seed % KINDS.length]
+    const plan = drawMergePlan(new Random(seed), kind)
     const every = Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every']
-    return merge(new World(seed, { plan: faults ? plan : { ...plan, every }, freeGroups: true, trace: line => { lines.push(line) } }))
+    return merge(new World(seed, { plan: faults ? plan : { ...plan, every }, freeGroups: true, trace: line => { lines.push(line) } }), kind)
   } catch (error) {
     throw new SimulationError(`${(error as Error).message}\n\nseed ${seed}; to replay: npm run test:sim -- --suite merge --seed ${seed}\n\n${tailOf(lines, TAIL)}`, { cause: error })
   }
 }
 
-function merge (world: World): SeedResult {
+function merge (world: World, kind: Kind): SeedResult {
   const { plan, scheduler, mesh, nemesis, clients } = world
   const members = world.nodes.filter(node => !node.isClient)
   const acknowledged: Acknowledged[] = []
   /** Values whose call began before the groups met, and ended afterwards. They may overwrite the other side's in the merged group. */
   const late = new Set<string>()
+  /** The keys of the writes that were acknowledged before the groups met. */
+  const early: string[] = []
   let isOver = false
   let open = 0
   world.found()
@@ -71,10 +86,11 @@ function merge (world: World): SeedResult {
     const client = node.client(plan.namespaces[side], { timeouts: { request: plan.requestMs } })
     for (let n = 1; !isOver; n++) {
       const value = `${side}-${n}`
-      const key = n % 2 === 0 && !haveMet ? `both-${n}` : value
+      const key = kind !== 'apart' && n % 2 === 0 && !haveMet ? `both-${n}` : value
       try {
         await client.set(key, value)
         acknowledged.push({ key, value })
+        if (!haveMet) early.push(key)
       } catch (error) {
         if (!(error instanceof RaftMeshError)) throw error
       }
@@ -97,15 +113,23 @@ function merge (world: World): SeedResult {
   world.trace('all heals')
   nemesis.heal()
   const host = (node: SimNode): ReturnType<typeof node.hosts.get> => node.hosts.get(NAME)
-  world.await('the two groups become one', MERGE_MS, async () => {
+  const groups = (nodes: readonly SimNode[]): number => new Set(nodes.map(node => host(node)?.clusterId)).size
+  world.await('the two groups become one, or one of them waits because of a conflict', MERGE_MS, async () => {
     // A restart that began before the faults ended may still be under way.
-    const serves = (node: SimNode): boolean => !node.isStopping && ['leader', 'follower'].includes(host(node)?.state ?? '')
-    const isOne = (): boolean => new Set(members.map(node => host(node)?.clusterId)).size === 1 && members.every(serves)
-    while (!isOne()) await world.sleep(50)
+    const runs = (node: SimNode): boolean => !node.isStopping && ['leader', 'follower'].includes(host(node)?.state ?? '')
+    const serving = (): SimNode[] => members.filter(node => host(node)?.cluster.stats().waitsFor === undefined)
+    // The loser of a merge waits for a moment, too.
+    for (let calmMs = 0; calmMs < (groups(members) === 1 ? 1 : CALM_MS); await world.sleep(50)) {
+      calmMs = members.every(runs) && groups(serving()) === 1 && (kind === 'conflict' || groups(members) === 1) ? calmMs + 50 : 0
+    }
   })
+  if (kind === 'conflict' && groups(members) === 1 && new Set(early).size < early.length) {
+    throw new Violation('groups with a conflict merge only with onSplit', `both had written ${early.find((key, i) => early.indexOf(key) < i)}`)
+  }
   isOver = true
   world.await('every call is answered', MERGE_MS, async () => { while (open > 0) await world.sleep(20) })
-  checkWrites(world, members, acknowledged, late)
+  if (groups(members) === 1) checkWrites(world, members, acknowledged, late)
+  else checkWritesApart(world, members, acknowledged)
   world.close()
   return { simulatedMs: scheduler.now, acknowledged: acknowledged.length, reads: 0 }
 }
@@ -122,6 +146,17 @@ function cancelMerges (world: World, members: readonly SimNode[], isOver: () => 
       }
     }
     cancelMerges(world, members, isOver)
+  })
+}
+
+/** Each side's group must still have the writes of that side. */
+function checkWritesApart (world: World, members: readonly SimNode[], acknowledged: readonly Acknowledged[]): void {
+  world.await('all is read', MERGE_MS, async () => {
+    const clusters = members.flatMap(node => node.hosts.get(NAME)?.cluster ?? [])
+    for (const { key, value } of acknowledged) {
+      const values = await Promise.all(clusters.map(async cluster => await cluster.getText(key, { consistency: 'stale' })))
+      if (!values.includes(value)) throw new Violation('every acknowledged write is in its group', `${key} is ${values.join()}, and not ${value}`)
+    }
   })
 }
 

@@ -29,6 +29,7 @@ export interface NamespacePlan {
   readonly snapshotEvery: number
   readonly trailing: number
   readonly leaseReads: boolean
+  readonly onSplit?: 'keep-both'
   /** Maximum number of uncommitted bytes. */
   readonly uncommitted: number
   /** Indexes of the nodes that found the group. The others in `late` join later. */

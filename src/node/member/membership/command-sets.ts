@@ -1,8 +1,9 @@
 import { Backoff } from '../../../base/async/backoff.js'
 import { Repeater } from '../../../base/async/repeater.js'
-import { COMMAND_SET, commandSetOf } from '../../../base/command-set.js'
+import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { InvalidArgumentError, MembershipError, messageOf } from '../../../errors.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
+import { foundedPolicy } from '../../../access/policy-edits.js'
 import { allMembers, isMember } from '../../../protocol/group-view.js'
 import { outdatedError } from '../../../protocol/outdated.js'
 import type { MemberView } from '../member-state.js'
@@ -151,7 +152,10 @@ export class CommandSets {
     await member.configurationSettled()
     const { configuration, configurationIndex } = group.status()
     const commandSet = this.#commonSet(configuration)
-    if (commandSet > commandSetOf(configuration)) await group.changeMembers([], { expectedIndex: configurationIndex, commandSet })
+    if (commandSet <= commandSetOf(configuration)) return
+    // Otherwise the group would take this moment for its founding time.
+    const policy = commandSet >= NEEDED_SETS.waitingGroups ? foundedPolicy(configuration, 0) : undefined
+    await group.changeMembers([], { expectedIndex: configurationIndex, commandSet, ...policy === undefined ? {} : { policy } })
   }
 
   #commonSet (configuration: Configuration): number {

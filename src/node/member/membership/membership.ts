@@ -13,7 +13,7 @@ import { callFormerMembers } from './former-members.js'
 import { GroupHealth, safetyFromWire, safetyOnWire } from './group-health.js'
 import { memberPeers } from './namespace-peers.js'
 import { membershipRecords } from '../../../access/membership-records.js'
-import { allowListOf, policyOf } from '../../../access/policy-edits.js'
+import { allowListOf, foundedPolicy, policyOf } from '../../../access/policy-edits.js'
 import { isDeleted } from '../../../access/policy.js'
 import { ProvisionalTimer } from '../../merge/provisional-timer.js'
 import { addressesForJoin } from '../../../net/peers/own-join.js'
@@ -181,6 +181,7 @@ export class Membership {
     this.health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
     if (this.stops.hasEnded) return
     if (leading) void this.#enforceAllowList()
+    if (leading) void this.#recordFounding()
     if (leading && this.host.access.isProvisional) this.#provisionalTimer ??= this.stops.of(this.#makeProvisionalTimer())
     this.#provisionalTimer?.lead(this.group, leading)
     this.commandSets?.changed()
@@ -306,7 +307,7 @@ export class Membership {
       phaseMs: options.bootstrap.timeout,
       takeTurn: () => policyStaggerer.take(),
       isProvisional: () => access.isProvisional,
-      hasRival: () => peers.otherGroups.list.length > 0,
+      hasRival: () => peers.otherGroups.list.length > 0 || access.waitsFor !== undefined,
       lacksSearch: () => peers.lacksSearch
     })
   }
@@ -416,6 +417,15 @@ export class Membership {
       return policyOf(configuration).admission === 'allow-list' ? undefined : allowListOf(configuration)
     })
     this.#isEnforcing = false
+  }
+
+  /** Commits the founding time of a new group. It cannot be in the first log entry, because the clocks of the founders differ. */
+  async #recordFounding (): Promise<void> {
+    const { group, host: { access, editPolicy, options, node: { clock } } } = this
+    const hasSet = commandSetOf(group.status().configuration) >= NEEDED_SETS.waitingGroups
+    if (!hasSet || access.policy?.founded !== undefined || options.poolRights !== undefined) return
+    const now = Math.round(clock.wall())
+    await editPolicy(group, configuration => foundedPolicy(configuration, now))
   }
 
   /**

@@ -29,6 +29,7 @@ export interface NamespaceFormationInit {
   readonly options: ResolvedJoinOptions
   readonly log: Log
   readonly peers: NamespacePeers
+  readonly access: { readonly waitsFor: string | undefined }
   emit: (type: 'formation', progress: Progress) => void
 }
 
@@ -262,6 +263,7 @@ export class NamespaceFormation {
       },
       onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
+      groupWaits: () => this.init.access.waitsFor !== undefined,
       slots: node.forming,
       silences: node.silences,
       promises: {

@@ -7,7 +7,7 @@ const MAX_NAMED = 3
 export function splitWarning (namespace: string, clusterId: string, otherGroups: readonly OtherGroup[]): string {
   const others = otherGroups.map(group => `cluster ${group.clusterId} (${peersText(group.peers)})`).join(', ')
   return `${otherGroups.length + 1} groups are named ${namespace}, and they share no data: this node is in cluster ${clusterId}, ` +
-    `others are in ${others}. Groups that were founded a short while ago become one by themselves. Otherwise decide which group stays, ` +
+    `others are in ${others}. New groups without conflicting keys become one by themselves. Otherwise decide which group stays, ` +
     'and start each node of the other one again with the id of that group in the option clusterId (--cluster): ' +
     'it sets its data aside and joins. See docs/operating/two-groups.md'
 }

@@ -669,13 +669,14 @@ async function join ({ host: { access, member, node, admin }, peer, options }: C
   return { joined: await admin.admit(signed, options) }
 }
 
-async function exchangePeers ({ host: { formation, member, writes, options, peers }, peer }: Call): Promise<Answer> {
+async function exchangePeers ({ host: { access, formation, member, writes, options, peers }, peer }: Call): Promise<Answer> {
   return {
     peerList: {
       peers: await peers.known(peer),
       clusterId: member.groupId ?? new Uint8Array(0),
       configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
       committed: writes.committed,
+      waitsFor: member.group && access.waitsFor,
       electionMs: Math.ceil(options.timings.electionMs),
       missingPath: member.groupId === undefined ? formation.missingPath : undefined,
       ...(member.leader === undefined ? {} : { leader: member.leader.toString() })

@@ -1,6 +1,7 @@
 import { UnavailableError } from '../../../errors.js'
 import { isDeleted } from '../../../access/policy.js'
 import { CutOffError } from '../../../base/request-errors.js'
+import { givenWayError } from '../../../protocol/given-way.js'
 import { isFirstHop } from '../../../protocol/leader-call.js'
 import { requireField } from '../../../protocol/requests.js'
 import { retryRequest } from '../../../protocol/retry.js'
@@ -9,18 +10,23 @@ import type { LeaderCallsInit } from './leader-calls.js'
 import type { RecentWrites } from './recent-writes.js'
 import type { SharedReads } from './shared-reads.js'
 import type { NodeContext } from '../../context/node-context.js'
+import type { Access } from '../../../access/access.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { RequestOptions } from '../../../protocol/leader-call.js'
 
 export interface MemberReadsInit extends LeaderCallsInit {
   readonly node: LeaderCallsInit['node'] & Pick<NodeContext, 'health' | 'space'>
   readonly options: Pick<ResolvedJoinOptions, 'leaseReads'>
+  readonly access: Pick<Access, 'waitsFor'>
   readonly openGroup: () => { readonly reads: SharedReads, readonly writes: RecentWrites, readonly hang?: string | undefined } | undefined
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
 }
 
 interface Latest { readonly index: number, readonly revision?: number | undefined }
+
+/** `isForBackup`: the caller wants the state of this very group, also while that waits for another one. */
+type BarrierOptions = RequestOptions & { readonly isForBackup?: boolean }
 
 /** The leader sets the pace of a flood. A slower follower sends its watches there, or its workers would learn of their runs too late. */
 const MAX_WATCH_LAG_MS = 500
@@ -30,7 +36,7 @@ export class MemberReads {
   constructor (private readonly init: MemberReadsInit) {}
 
   /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
-  async barrier (options: RequestOptions): Promise<number> {
+  async barrier (options: BarrierOptions): Promise<number> {
     const { clock } = this.init.node
     const endsAt = clock.now() + options.timeoutMs
     for (;;) {
@@ -124,7 +130,7 @@ export class MemberReads {
   }
 
   /** `mayMove`: another member can serve the caller, so the wait ends when this one turns out to be behind. */
-  #readIndex (lease: boolean, options: RequestOptions, mayMove: boolean): Promise<number> {
+  #readIndex (lease: boolean, options: BarrierOptions, mayMove: boolean): Promise<number> {
     const { member, route, node: { clock, random } } = this.init
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {
@@ -145,10 +151,12 @@ export class MemberReads {
           if (mayMove) this.checkFollowing()
         }
       })
-      // Another group has taken over the state, or soon will, and may have changed it.
-      if (group.closed) {
+      const { waitsFor } = this.init.access
+      if (waitsFor !== undefined && options.isForBackup === true) return index
+      // Another group serves in the place of this one, or soon will, and may have other values.
+      if (group.closed || waitsFor !== undefined) {
         if (isDeleted(group.status().configuration.policy)) throw new UnavailableError(`${member.namespace} is being deleted: try again`)
-        throw new UnavailableError(`${member.namespace} is being taken over by another group of its name: try again in a moment`)
+        throw givenWayError(member.namespace, waitsFor)
       }
       // A lease holds only if the clocks run alike, so it is no proof for later bounded reads.
       if (!lease) member.confirmUpToDate(group, callAt)

@@ -5,6 +5,7 @@ import { NotMemberError } from '../../../base/request-errors.js'
 import { decodeKvCommand, takesSpace } from '../../../machine/index.js'
 import { withoutResults } from '../../../machine/kv/definitions/dropped-results.js'
 import { leasesEndedBy } from '../../../machine/kv/definitions/ended-leases.js'
+import { givenWayError } from '../../../protocol/given-way.js'
 import { isFirstHop } from '../../../protocol/leader-call.js'
 import { explainError, explainRefused } from '../../../protocol/outdated.js'
 import { withQuotaErrors } from '../../../protocol/quota-results.js'
@@ -24,6 +25,7 @@ import type { Throttle } from './throttle.js'
 import type { EntryWrite, NewWrite } from './write-notes.js'
 import type { Membership } from '../membership/membership.js'
 import type { GuestClient, NodeContext } from '../../context/node-context.js'
+import type { Access } from '../../../access/access.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { LeaseClaim } from '../../../base/lease-claim.js'
 import type { LoadCounters } from '../../../base/load/work-queue.js'
@@ -42,6 +44,7 @@ interface GroupParts {
 export interface MemberWritesInit extends LeaderCallsInit {
   readonly node: LeaderCallsInit['node'] & Pick<NodeContext, 'newId' | 'space'>
   readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'isTentative'>
+  readonly access: Pick<Access, 'waitsFor'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
   readonly openGroup: () => GroupParts | undefined
@@ -140,7 +143,8 @@ export class MemberWrites {
     group: GroupHandle, open: GroupParts, { write, checked }: EntryWrite, kv: boolean,
     { origin, leaseOwner, claims, absorbed, needsVersion }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
-    const { member, node, options } = this.init
+    const { member, node, options, access: { waitsFor } } = this.init
+    if (waitsFor !== undefined) throw givenWayError(member.namespace, waitsFor)
     // The founder sets the quota before the group is ready.
     if (options.isTentative?.() === true && !(kv && origin === undefined && write.commands.every(({ decoded }) => setsQuota(decoded)))) {
       throw new UnavailableError(`${member.namespace} takes no writes until its pool has created or restored it: try again. ` +

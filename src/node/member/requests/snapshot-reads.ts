@@ -49,7 +49,7 @@ export class SnapshotReads {
     }
     // A peer allows minutes for the snapshot. It should not spend them here if this member cannot catch up.
     const isStuck = options.origin !== undefined && (member.leader === undefined || reads.diskFault !== undefined)
-    await reads.barrier(isStuck ? { ...options, timeoutMs: Math.min(options.timeoutMs, STUCK_MS) } : options)
+    await reads.barrier({ ...options, timeoutMs: Math.min(options.timeoutMs, isStuck ? STUCK_MS : Infinity), isForBackup: true })
     const limit = timeLimit(clock, options.timeoutMs)
     const group = member.group
     await group?.snapshot({ signal: options.signal === undefined ? limit : AbortSignal.any([limit, options.signal]) })

@@ -4,6 +4,7 @@ import { describeShortfall } from '../../../base/group-safety.js'
 import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
+import { waitText } from '../../../protocol/given-way.js'
 import { isMember } from '../../../protocol/group-view.js'
 import { reasonOf } from '../../../base/failures.js'
 import { splitWarning } from '../membership/split-warning.js'
@@ -87,8 +88,9 @@ function whyJoining (parts: MemberParts): string {
 
 const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
 
-function splitOf ({ member: { namespace, clusterId = '' }, peers }: MemberParts): Readiness | undefined {
+function splitOf ({ member: { namespace, clusterId = '' }, peers, access: { waitsFor } }: MemberParts): Readiness | undefined {
   const { list } = peers.otherGroups
+  if (waitsFor !== undefined) return notReady(waitText(namespace, waitsFor))
   return list.length === 0 ? undefined : notReady(splitWarning(namespace, clusterId, list))
 }
 
@@ -102,6 +104,7 @@ async function look (parts: MemberParts, timeoutMs: number, signal: AbortSignal 
   if (health?.facts.hung?.has(status.id) === true && parts.whyBehind !== undefined) return notReady(parts.whyBehind)
   if (parts.membership?.stranded !== undefined) return notReady(parts.membership.stranded)
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
+  if (parts.access.waitsFor !== undefined) return notReady(waitText(member.namespace, parts.access.waitsFor))
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
   // The read would wait for the same work, and report nothing meanwhile.

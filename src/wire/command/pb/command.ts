@@ -7818,6 +7818,7 @@ export interface PeerList {
   missingPath?: string
   electionMs?: number
   committed?: number
+  waitsFor?: string
 }
 
 export namespace PeerList {
@@ -7865,6 +7866,11 @@ export namespace PeerList {
         if (obj.committed != null) {
           w.uint32(48)
           w.uint64Number(obj.committed)
+        }
+
+        if (obj.waitsFor != null) {
+          w.uint32(58)
+          w.string(obj.waitsFor)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7915,6 +7921,10 @@ export namespace PeerList {
             }
             case 6: {
               obj.committed = reader.uint64Number()
+              break
+            }
+            case 7: {
+              obj.waitsFor = reader.string()
               break
             }
             default: {
@@ -10850,6 +10860,7 @@ export interface GroupFacts {
   majorities: string[]
   ancestors: string[]
   lastEntries: LastEntry[]
+  precedence?: Precedence
 }
 
 export namespace GroupFacts {
@@ -10966,6 +10977,11 @@ export namespace GroupFacts {
             w.uint32(146)
             LastEntry.codec().encode(value, w)
           }
+        }
+
+        if (obj.precedence != null) {
+          w.uint32(154)
+          Precedence.codec().encode(obj.precedence, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -11103,6 +11119,12 @@ export namespace GroupFacts {
               }))
               break
             }
+            case 19: {
+              obj.precedence = Precedence.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.precedence
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -11123,6 +11145,131 @@ export namespace GroupFacts {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupFacts>): GroupFacts {
     return decodeMessage(buf, GroupFacts.codec(), opts)
+  }
+}
+
+export interface Precedence {
+  founded: number
+  restoredAt?: number
+  waitsFor?: string
+  waitsToMerge: boolean
+  conflicts: string[]
+  outlived: string[]
+}
+
+export namespace Precedence {
+  let _codec: Codec<Precedence>
+
+  export const codec = (): Codec<Precedence> => {
+    if (_codec == null) {
+      _codec = message<Precedence>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.founded != null && obj.founded !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.founded)
+        }
+
+        if (obj.restoredAt != null) {
+          w.uint32(16)
+          w.uint64Number(obj.restoredAt)
+        }
+
+        if (obj.waitsFor != null) {
+          w.uint32(26)
+          w.string(obj.waitsFor)
+        }
+
+        if ((obj.waitsToMerge != null && obj.waitsToMerge !== false)) {
+          w.uint32(32)
+          w.bool(obj.waitsToMerge)
+        }
+
+        if (obj.conflicts != null && obj.conflicts.length > 0) {
+          for (const value of obj.conflicts) {
+            w.uint32(42)
+            w.string(value)
+          }
+        }
+
+        if (obj.outlived != null && obj.outlived.length > 0) {
+          for (const value of obj.outlived) {
+            w.uint32(50)
+            w.string(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          founded: 0,
+          waitsToMerge: false,
+          conflicts: [],
+          outlived: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.founded = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.restoredAt = reader.uint64Number()
+              break
+            }
+            case 3: {
+              obj.waitsFor = reader.string()
+              break
+            }
+            case 4: {
+              obj.waitsToMerge = reader.bool()
+              break
+            }
+            case 5: {
+              if (opts.limits?.conflicts != null && obj.conflicts.length === opts.limits.conflicts) {
+                throw new MaxLengthError('Decode error - repeated field "conflicts" had too many elements')
+              }
+
+              obj.conflicts.push(reader.string())
+              break
+            }
+            case 6: {
+              if (opts.limits?.outlived != null && obj.outlived.length === opts.limits.outlived) {
+                throw new MaxLengthError('Decode error - repeated field "outlived" had too many elements')
+              }
+
+              obj.outlived.push(reader.string())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Precedence>): Uint8Array {
+    return encodeMessage(obj, Precedence.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Precedence>): Precedence {
+    return decodeMessage(buf, Precedence.codec(), opts)
   }
 }
 

@@ -24,7 +24,12 @@ export interface Contents { readonly keys: ReadonlySet<string>, readonly at: num
 export function contentsOf (world: OperatorWorld, group: string): Contents {
   const [cluster, at] = [world.clusterOf(world.leaderOf(group)), world.scheduler.now]
   const [keys, events] = world.await('a group with a leader can be read', SETTLE_MS, async () => {
-    return await Promise.all([cluster.keys({ prefix: 'key-' }), cluster.eventLog(EVENTS).read({ limit: 10_000 })])
+    // A group that waits takes no writes, so its leader has them all.
+    const consistency = cluster.stats().waitsFor === undefined ? 'linearizable' : 'stale'
+    const events = consistency === 'stale'
+      ? cluster.scan({ prefix: `\0log/${EVENTS}\0e`, limit: 10_000, consistency }).then(({ rows }) => rows)
+      : cluster.eventLog(EVENTS).read({ limit: 10_000 })
+    return await Promise.all([cluster.keys({ prefix: 'key-', consistency }), events])
   })
   const values = events.map(({ value }) => text.decode(value))
   const doubled = values.find((value, i) => values.indexOf(value) !== i)

@@ -1,7 +1,9 @@
 import { checkWrites, contentsOf, shows } from './data-promises.js'
 import { LOOK_MS, short } from './history.js'
+import { unlessDocumented } from './crew.js'
 import { SETTLE_MS } from './operator-world.js'
 import { bringBack } from '../nemesis.js'
+import { timeLimit } from '../../../../src/base/async/signals.js'
 import { Violation } from '../oracle.js'
 import type { OperatorWorld } from './operator-world.js'
 import type { SimNode } from '../sim-node.js'
@@ -11,6 +13,9 @@ const PATIENCE_MS = 15_000
 const ROUGH_MS = 8_000
 const ALARM_MS = 45_000
 const CLIENTS_MS = 40_000
+/** A group may still wait for one that has just gone. */
+const WAIT_ENDS_MS = 80_000
+const PROBE_MS = 3_000
 
 /** The claim that all nodes, and the clients of the groups `of`, end in one group without help. */
 export interface Union { readonly promise: string, readonly of: readonly string[] }
@@ -30,7 +35,7 @@ export function meet (world: OperatorWorld, union?: Union): string {
   awaitOneOrAlarm(world)
   const working = (): string[] => groupsOf(world).filter(group => world.leaderOf(group) !== undefined)
   world.until('some group works', SETTLE_MS, () => working().length > 0)
-  world.pass(LOOK_MS)
+  awaitOneServing(world, working)
   checkWrites(world, new Map(working().map(group => [group, contentsOf(world, group)])))
 
   const chosen = random.pick(working())
@@ -39,6 +44,7 @@ export function meet (world: OperatorWorld, union?: Union): string {
   world.stop(others)
   for (const node of [...others, ...world.refused]) world.start(node, { clusterId: chosen })
   awaitMembers(world, chosen)
+  awaitOneServing(world, () => [chosen])
   if (union !== undefined) awaitClients(world, union, chosen)
 
   const contents = contentsOf(world, chosen)
@@ -74,6 +80,26 @@ function awaitOneOrAlarm (world: OperatorWorld): void {
     const silent = world.running.find(isSilent)
     if (silent === undefined) return
     if (scheduler.now - since > ALARM_MS) throw new Violation('two groups are never silent', `${silent.name} names no other group: ${world.describe()}`)
+  }
+}
+
+/** Writes to all groups at once. Two must never take the write, and one must soon. */
+function awaitOneServing (world: OperatorWorld, groups: () => string[]): void {
+  for (const endsAt = world.scheduler.now + WAIT_ENDS_MS; ; world.pass(LOOK_MS)) {
+    const served: string[] = []
+    world.await('a call ends', SETTLE_MS, async () => {
+      await Promise.all(groups().map(async group => {
+        const leader = world.leaderOf(group)
+        if (leader?.life === undefined) return
+        const signal = timeLimit(leader.life.clock, PROBE_MS)
+        await world.clusterOf(leader).delete('probe', { signal }).then(() => { served.push(short(group)) }, (error: Error) => {
+          if (!signal.aborted) unlessDocumented(error)
+        })
+      }))
+    })
+    if (served.length > 1) throw new Violation('of two groups that have met, one waits', `${served.join(' and ')} take writes: ${world.describe()}`)
+    if (served.length === 1) return
+    if (world.scheduler.now > endsAt) throw new Violation('one group serves', world.describe())
   }
 }
 
