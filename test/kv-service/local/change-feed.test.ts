@@ -104,6 +104,7 @@ describe('a poll', () => {
       member,
       node: { clock, polls, deadlines: new Deadlines(clock) },
       kv: { readable: async () => ({ kv: history, feed, age: () => 0 }) },
+      access: {},
       checkRoute: () => {}
     } as unknown as MemberQueriesInit)
   })

@@ -1,0 +1,153 @@
+/** Which of two groups waits when they meet, and for how long. */
+import { describe, expect, it } from 'vitest'
+import { inMacrotask } from '../drain.js'
+import { findingClient } from '../finding-client.js'
+import { NAME, OperatorWorld, SETTLE_MS } from './operator-world.js'
+import type { JoinOptions } from '../../../../src/api/api.js'
+import type { SimNode } from '../sim-node.js'
+
+const DEPLOYMENT = { voters: 3, learners: 0, hasKey: false, hasOnSplit: false, removesSoon: false, meetsRoughly: false, clocksDiffer: false, acts: [] }
+
+interface Group { readonly id: string, readonly nodes: SimNode[] }
+
+class Site {
+  readonly world = new OperatorWorld(1, DEPLOYMENT, {})
+
+  /** Starts a group that reaches no other node. `prepare` may put data on the first machine. */
+  found (size: number, options: JoinOptions = {}, prepare?: (node: SimNode) => void): Group {
+    const { world } = this
+    const nodes = Array.from({ length: size }, () => world.machine())
+    world.cutOff(nodes, false)
+    prepare?.(nodes[0])
+    world.startAndWait(nodes[0], { bootstrap: { mode: prepare === undefined ? 'force' : 'join' }, ...options })
+    for (const node of nodes.slice(1)) world.startAndWait(node, options)
+    world.pass(3_000)
+    return { id: world.hostOf(nodes[0])?.clusterId as string, nodes }
+  }
+
+  meet (): void {
+    this.world.mesh.healAll()
+    this.world.pass(20_000)
+  }
+
+  /** Returns for each group whether it takes a write. */
+  serving (...groups: Group[]): boolean[] {
+    const { world } = this
+    return world.await('the writes end', SETTLE_MS, async () => await Promise.all(groups.map(async ({ nodes }) => {
+      return await world.clusterOf(nodes[0]).set('probe', 'x').then(() => true, (error: Error) => {
+        if (!error.message.includes('waits, because cluster')) throw error
+        return false
+      })
+    })))
+  }
+}
+
+const story = async <T>(play: (site: Site, world: OperatorWorld) => T): Promise<T> => await inMacrotask(() => {
+  const site = new Site()
+  return play(site, site.world)
+})
+
+describe('when two established groups meet', () => {
+  it.each([[3, 5, [true, false]], [1, 3, [false, true]]])('with %i voters in the older and %i in the younger, they serve: %j', async (a, b, serving) => {
+    expect(await story(site => {
+      const groups = [site.found(a), site.found(b)]
+      site.meet()
+      return site.serving(...groups)
+    })).toEqual(serving)
+  })
+
+  it.each<[string, JoinOptions]>([
+    ['anybody may join', { admission: 'open' }],
+    ['neither would admit the other', { admission: () => false }]
+  ])('both go on with the alarm if %s', async (_, options) => {
+    expect(await story((site, world) => {
+      const groups = [site.found(1, options), site.found(1, options)]
+      site.meet()
+      return [site.serving(...groups), groups.map(({ nodes }) => world.clusterOf(nodes[0]).stats().otherGroups.length)]
+    })).toEqual([[true, true], [1, 1]])
+  })
+
+  it('the wait survives a restart of all, lasts while the other group works, and ends a minute after that has gone', async () => {
+    expect(await story((site, world) => {
+      const [old, young] = [site.found(3), site.found(3)]
+      site.meet()
+      for (const node of young.nodes) node.crash()
+      world.cutOff(young.nodes)
+      for (const node of young.nodes) world.start(node)
+      world.pass(20_000)
+      const afterRestart = site.serving(young)
+      site.meet()
+      world.pass(120_000)
+      const later = site.serving(old, young)
+      // One member is no working group.
+      for (const node of old.nodes.slice(1)) node.crash()
+      world.pass(40_000)
+      const soon = site.serving(young)
+      world.pass(25_000)
+      return { afterRestart, later, soon, gone: site.serving(young) }
+    })).toEqual({ afterRestart: [false], later: [true, false], soon: [false], gone: [true] })
+  })
+
+  it('the one that waits serves as soon as the operator has moved the other nodes into it', async () => {
+    expect(await story((site, world) => {
+      const [old, young] = [site.found(3), site.found(3)]
+      site.meet()
+      world.stop(old.nodes)
+      for (const node of old.nodes) world.start(node, { clusterId: young.id })
+      world.until('the nodes have moved', SETTLE_MS, () => old.nodes.every(node => world.serves(node)))
+      return site.serving(young)
+    })).toEqual([true])
+  })
+
+  it('a new node and a new client use the one that serves, although they reach the other first', async () => {
+    const { expected, found } = await story((site, world) => {
+      const [old, young] = [site.found(1), site.found(1)]
+      const [node, machine] = [world.machine(), world.clients[0]]
+      site.meet()
+      for (const newcomer of [node, machine]) {
+        world.cutOff([newcomer], false)
+        world.connect(newcomer, young.nodes[0])
+        world.scheduler.after(2_000, () => { world.connect(newcomer, old.nodes[0]) })
+      }
+      world.start(node)
+      machine.start()
+      const client = findingClient(machine, machine.shared, NAME)
+      world.await('the client writes', SETTLE_MS, async () => await client.set('key', 'x'))
+      world.until('the node serves', SETTLE_MS, () => world.serves(node))
+      return { expected: [old.id, old.id], found: [world.hostOf(node)?.clusterId, client.clusterId] }
+    })
+    expect(found).toEqual(expected)
+  })
+
+  it('a new node that reaches only the one that waits joins it', async () => {
+    const { expected, found } = await story((site, world) => {
+      const [, young] = [site.found(1), site.found(1)]
+      const node = world.machine()
+      site.meet()
+      world.cutOff([node], false)
+      world.connect(node, young.nodes[0])
+      world.startAndWait(node, { bootstrap: { mode: 'auto' } })
+      return { expected: young.id, found: world.hostOf(node)?.clusterId }
+    })
+    expect(found).toBe(expected)
+  })
+})
+
+describe('when a restored group meets its source', () => {
+  it.each([
+    ['was down during the restore', 3, 1, [false, true]],
+    ['was working during the restore', 1, 3, [true, false]]
+  ])('that %s, with %i and %i voters, they serve: %j', async (state, sourceSize, size, serving) => {
+    expect(await story((site, world) => {
+      const source = site.found(sourceSize)
+      const backup = world.backUp(source.id)
+      const down = state.includes('down') ? source.nodes : []
+      world.stop(down)
+      world.pass(10_000)
+      const restored = site.found(size, {}, node => { world.restore(node, backup) })
+      for (const node of down) world.start(node)
+      site.meet()
+      return site.serving(source, restored)
+    })).toEqual(serving)
+  })
+})
