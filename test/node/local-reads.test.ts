@@ -90,6 +90,7 @@ describe('a stale read', () => {
 
   it('becomes linearizable when it moves to another member', async () => {
     const queries = new MemberQueries({
+      access: {},
       share: UNLIMITED_SHARE,
       node: { clock: new ManualClock() },
       kv: { readable: async () => { throw new CutOffError('no leader') } },
@@ -125,6 +126,7 @@ describe('a membership that ends', () => {
     }
     const feed = { wait: () => ({ end: () => {} }), page }
     const queries = new MemberQueries({
+      access: {},
       share: UNLIMITED_SHARE,
       member, node: { clock: new ManualClock() }, kv: { readable: async () => ({ feed }) }, checkRoute: () => {}
     } as unknown as MemberQueriesInit)

@@ -65,7 +65,7 @@ describe('two groups that meet', () => {
   }
 
   it.each<[string, JoinOptions]>([
-    ['provisional', { preset: 'local', bootstrap: { mode: 'auto', timeout: 300 } }],
+    ['provisional', { preset: 'local', bootstrap: { mode: 'auto', timeout: 300 }, onSplit: 'keep-both' }],
     ['established', { preset: 'local', bootstrap: { mode: 'force' }, onSplit: 'keep-both' }]
   ])('merge without losing a write, and their clients follow: %s', async (name, options) => {
     const { stays, gives, from, revision, client } = await meet(`/raft/${name}`, options)

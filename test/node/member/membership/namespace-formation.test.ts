@@ -28,7 +28,7 @@ it('a node that was just removed still tells new nodes that there is a group', a
     rendezvous: { enter: () => ({ setSettled: () => {}, close: () => {} }) }
   }
   const parts = { member: { namespace: '/raft/x', groupId: clusterId, leader: self }, node, options: resolveJoinOptions(), log: () => {} }
-  const formation = new NamespaceFormation({ ...parts, peers: new NamespacePeers(parts as never) } as never)
+  const formation = new NamespaceFormation({ ...parts, access: {}, peers: new NamespacePeers(parts as never) } as never)
   const storage: Partial<GroupStorage> = {
     identity: { clusterId, incarnation: '0123456789abcdef' }, getStable: async () => undefined, putStable: () => {}
   }

@@ -56,6 +56,7 @@ it('a leader that is short of space refuses commands one by one, and decides ane
     member: { checkOpen: () => {}, leading: true, group },
     node: { self: 'self', clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
     options: { limits: {} },
+    access: {},
     openGroup: () => ({ throttle, entries, membership: {} }),
     datesCheckedAfter: () => undefined
   } as unknown as MemberWritesInit)

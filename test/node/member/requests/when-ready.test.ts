@@ -8,6 +8,7 @@ it.each([[true, /2 groups are named/], [false, /^ready$/]])('a group that comes 
   const status = { id: 'a.1', configurationPending: false, configuration: { voters: ['a.1'], outgoing: [], learners: [], learnersNext: [] } }
   const parts = {
     member: { namespace: '/raft/t', clusterId: 'aa', state: 'leader', checkOpen: () => {}, group: { status: () => status } },
+    access: {},
     peers: { otherGroups: { list } },
     node: { clock: new ManualClock() },
     options: { requestMs: 1_000 },
