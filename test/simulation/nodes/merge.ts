@@ -30,8 +30,8 @@ function drawMergePlan (random: Random, kind: Kind): Plan {
     clients: 2,
     // Provisional groups, like those that mode `auto` founds.
     namespaces: ['east', 'west'].map((half, n) => ({
-      ...template, name: NAME, group: `${NAME} ${half}`, mode: 'auto' as const, provisional: true,
-      ...kind === 'settled' ? { onSplit: 'keep-both' as const } : {},
+      ...template, join: {}, name: NAME, group: `${NAME} ${half}`, mode: 'auto' as const, provisional: true,
+      ...kind === 'settled' ? { join: { onSplit: 'keep-both' } as const } : {},
       founders: Array.from({ length: size }, (_, i) => n * size + i), late: [], learners: []
     })),
     founded: true,

@@ -29,7 +29,7 @@ export interface NamespacePlan {
   readonly snapshotEvery: number
   readonly trailing: number
   readonly leaseReads: boolean
-  readonly onSplit?: 'keep-both'
+  readonly join?: { readonly onSplit?: 'keep-both', readonly admission?: 'open' }
   /** Maximum number of uncommitted bytes. */
   readonly uncommitted: number
   /** Indexes of the nodes that found the group. The others in `late` join later. */
@@ -220,7 +220,9 @@ function drawHalves (random: Random, nodes: number, leaseReads: boolean): Namesp
   const settings = drawSettings(random, random.pick([30, 50]))
   return ['east', 'west'].map((half, n) => {
     const founders = Array.from({ length: nodes / 2 }, (_, i) => n * nodes / 2 + i)
-    return { name, group: `${name} ${half}`, mode: 'expect' as const, ...settings, leaseReads, founders, late: [], learners: [] }
+    // Neither of two open groups waits, so both go on beside each other.
+    const join = { admission: 'open' } as const
+    return { name, group: `${name} ${half}`, mode: 'expect' as const, ...settings, leaseReads, founders, late: [], learners: [], join }
   })
 }
 

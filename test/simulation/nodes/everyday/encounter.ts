@@ -12,6 +12,8 @@ export interface Encounter {
 }
 
 const GROUPS = [[0, 1, 2], [3, 4, 5]]
+/** Neither of two open groups waits, so a node that confuses them would get wrong results. */
+export const BOTH_SERVE = { admission: 'open' } as const
 
 export function drawEncounter (random: Random): Encounter {
   return {
@@ -25,7 +27,7 @@ export function drawEncounter (random: Random): Encounter {
 export function storyOfEncounter ({ joiners, stricken, awayMs, meetAfterMs }: Encounter): Story {
   return {
     name: 'nodes join a group while another one of the same name is in sight',
-    setting: { nodes: 6, later: joiners, founded: GROUPS, entries: machine => machine >= 3 && machine < 6 ? GROUPS[1] : GROUPS[0] },
+    setting: { nodes: 6, later: joiners, founded: GROUPS, join: BOTH_SERVE, entries: machine => machine >= 3 && machine < 6 ? GROUPS[1] : GROUPS[0] },
     groupsInTheEnd: 2,
     run: async people => {
       const groups = GROUPS.map(group => group.map(i => people.node(i)))

@@ -1,3 +1,4 @@
+import { BOTH_SERVE } from './encounter.js'
 import type { Story } from './story.js'
 
 /** Stories of problems that occurred with real processes. */
@@ -44,7 +45,7 @@ export const stories: readonly Story[] = [
   },
   {
     name: 'a node that joins a group without a majority meets another group of the same name',
-    setting: { nodes: 7, entries: machine => machine >= 3 && machine < 6 ? [3, 4, 5] : [0, 1, 2], founded: [[0, 1, 2], [3, 4, 5]] },
+    setting: { nodes: 7, entries: machine => machine >= 3 && machine < 6 ? [3, 4, 5] : [0, 1, 2], founded: [[0, 1, 2], [3, 4, 5]], join: BOTH_SERVE },
     groupsInTheEnd: 2,
     run: async people => {
       const [a, b, c, d, e, f, joiner] = people.all
@@ -294,7 +295,7 @@ export const stories: readonly Story[] = [
   },
   {
     name: 'two groups that were founded apart meet, and both report the other one',
-    setting: { nodes: 6, entries: machine => machine < 3 ? [0, 1, 2] : [3, 4, 5], founded: [[0, 1, 2], [3, 4, 5]] },
+    setting: { nodes: 6, entries: machine => machine < 3 ? [0, 1, 2] : [3, 4, 5], founded: [[0, 1, 2], [3, 4, 5]], join: BOTH_SERVE },
     groupsInTheEnd: 2,
     run: async people => {
       await people.start(people.all)
@@ -305,7 +306,7 @@ export const stories: readonly Story[] = [
   },
   {
     name: 'two lone nodes that each founded a group meet, and one group is left',
-    setting: { nodes: 2, entries: machine => [machine], groups: 2 },
+    setting: { nodes: 2, entries: machine => [machine], groups: 2, join: { onSplit: 'keep-both' } },
     run: async people => {
       const [a, b] = people.all
       await people.start(a)
