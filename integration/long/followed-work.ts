@@ -59,7 +59,7 @@ export class FollowedWork implements Work {
     await Promise.all(this.running)
   }
 
-  /** Lets a worker of each version run a job with `maxExpiries`. The old client does not know that option, and pauses the job. */
+  /** Lets a worker of each version run a job with `maxExpiries`. The old client pauses and resumes the job. */
   private async shareJob (version: string, client: Client): Promise<void> {
     let runs = 0
     await client.cron.run('limited', () => { runs++ }, { signal: this.stop.signal })

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { describe, it } from 'vitest'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import * as raftmesh from '../../src/index.js'
-import { SET_5_RELEASE } from '../../test/compatibility/old-version.js'
 import { DATA, DELETED, FIXTURES, openFixture, openPool } from '../../test/compatibility/stored-data/set-5/node.js'
 import { readIdentity, readLasting } from '../../test/compatibility/stored-data/set-5/read.js'
 import { SOON_MS } from '../../test/compatibility/stored-data/set-5/write.js'
@@ -59,7 +58,7 @@ async function expectPool (expect: ExpectStatic, host: Host, tenants: Expected['
 }
 
 // The fixtures wait for their ttls at the same time.
-describe.concurrent(`the data of ${SET_5_RELEASE}`, () => {
+describe.concurrent(`the data of 13e678f`, () => {
   it.for(FIXTURES)('opens whole from the fixture "%s", and its rules still hold', async (fixture, { expect }) => {
     const { lasting, identity, tenants } = JSON.parse(readFileSync(join(DATA, `${fixture}.json`), 'utf8')) as Expected
     const startedAt = performance.now()

@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import * as raftmesh from '../../src/index.js'
-import { SET_7_RELEASE } from '../../test/compatibility/old-version.js'
 import { DATA, FIXTURES, JOBS, openFixture } from '../../test/compatibility/stored-data/set-7/node.js'
 import { readBackups, readContent, readIdentity } from '../../test/compatibility/stored-data/set-7/read.js'
 import type { Cluster, Queue } from '../../src/index.js'
@@ -46,7 +45,7 @@ async function expectBackupsGoOn (cluster: Cluster, place: string): Promise<void
   expect(await backups.newest(JOBS)).toMatchObject({ clusterId: cluster.clusterId })
 }
 
-describe(`the data of ${SET_7_RELEASE}`, () => {
+describe(`the data of 264c26f`, () => {
   it.for(FIXTURES)('opens whole from the fixture "%s", and its rules still hold', async fixture => {
     const { content, ...own } = JSON.parse(readFileSync(join(DATA, `${fixture}.json`), 'utf8')) as Expected
     await using host = await openFixture(raftmesh, fixture)

@@ -38,8 +38,8 @@ export class Site implements AsyncDisposable {
   }
 
   /** Starts nodes that know the first one, and waits until their group has a leader. */
-  async group (names: readonly string[], options: JoinOptions = {}, create = createNode): Promise<Cluster[]> {
-    for (const [i, name] of names.entries()) await this.start(name, names.slice(0, Math.min(i, 1)), create)
+  async group (names: readonly string[], options: JoinOptions = {}): Promise<Cluster[]> {
+    for (const [i, name] of names.entries()) await this.start(name, names.slice(0, Math.min(i, 1)))
     const all = { bootstrap: { mode: 'expect', expect: names.length }, ...this.options, ...options } as const
     const clusters = await Promise.all(names.map(async name => await this.node(name).join(NS, all)))
     await Promise.all(clusters.map(async cluster => await cluster.waitForLeader(soon())))
@@ -47,8 +47,8 @@ export class Site implements AsyncDisposable {
   }
 
   /** Founds a group of a, b and c, stops it, and recovers c. Returns both cluster ids. */
-  async outage (create = createNode): Promise<{ old: string, recovered: string }> {
-    const clusters = await this.group(['a', 'b', 'c'], {}, create)
+  async outage (): Promise<{ old: string, recovered: string }> {
+    const clusters = await this.group(['a', 'b', 'c'])
     await clusters[2].set('before', 'kept')
     for (const cluster of clusters) await cluster.ready({ timeout: 60_000 })
     const old = clusters[0].clusterId as string

@@ -3,7 +3,6 @@ export const SLOW = [
   'test/backup/limits.test.ts',
   'test/backup/store/histories.test.ts',
   'test/cli/backlogs.test.ts',
-  'test/compatibility/api-report.test.ts',
   'test/docs/api-reference.test.ts',
   'test/docs/snippets.test.ts',
   'test/engine/engine.test.ts',
@@ -128,6 +127,7 @@ export const SLOW = [
   'integration/storage/scheduled-backups.test.ts',
   'integration/storage/set-aside-backup.test.ts',
   'integration/storage/stored-data.test.ts',
+  'integration/storage/stored-release-0.7.test.ts',
   'integration/storage/stored-set-11.test.ts',
   'integration/storage/stored-set-12.test.ts',
   'integration/storage/stored-set-13.test.ts',
@@ -157,7 +157,6 @@ const COMPLETENESS = [
 /** The slow tests in integration/long/ that guard the greatest risks. `npm run test:risks` runs them before every change lands. */
 export const RISKS = [
   ...COMPLETENESS,
-  'api/released-api.test.ts',
   'api/sessions.test.ts',
   'cli/job-control.test.ts',
   'gateway/gateway-roles.test.ts',
@@ -170,7 +169,7 @@ export const RISKS = [
   'overload/open-loop.test.ts',
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',
-  'upgrade-set-14.test.ts'
+  'upgrade.test.ts'
 ].map(file => `integration/long/${file}`)
 
 /** The tests that run a second time, with `spawnNode` in the place of `createNode`. `npm run test:risks` leaves out the long ones. */

@@ -9,22 +9,11 @@ export function entryPoints (checkout: string): Map<string, string> {
   return new Map(Object.entries(exports).flatMap(([path, { types }]) => types === undefined ? [] : [[`raftmesh${path.slice(1)}`, join(checkout, types)]]))
 }
 
-/** Parsed files of other packages, which take most of the time of a program. */
-const externalFiles = new Map<string, ts.SourceFile>()
-
-/** Creates a program of the files in `paths`, and of `texts`, which exist only in memory. */
-export function createProgram (paths: Iterable<string>, texts: Readonly<Record<string, string>> = {}): ts.Program {
+export function createProgram (paths: Iterable<string>): ts.Program {
   const options = { strict: true, target: ts.ScriptTarget.ES2024, module: ts.ModuleKind.NodeNext, lib: ['lib.es2024.d.ts', 'lib.esnext.disposable.d.ts'] }
   const host = ts.createCompilerHost(options)
-  const { getSourceFile, readFile } = host
   host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone
-  host.readFile = path => texts[path] ?? readFile(path)
-  host.getSourceFile = (path, ...rest) => {
-    const file = externalFiles.get(path) ?? getSourceFile(path, ...rest)
-    if (file !== undefined && isExternal(file)) externalFiles.set(path, file)
-    return file
-  }
-  return ts.createProgram([...paths, ...Object.keys(texts)], { ...options, types: ['node'], typeRoots: [join(root, 'node_modules/@types')] }, host)
+  return ts.createProgram([...paths], { ...options, types: ['node'], typeRoots: [join(root, 'node_modules/@types')] }, host)
 }
 
 export function resolveAlias (checker: ts.TypeChecker, symbol: ts.Symbol): ts.Symbol {
@@ -135,7 +124,7 @@ class DeclarationPrinter {
   }
 }
 
-export function isPrivate (node: ts.Node): boolean {
+function isPrivate (node: ts.Node): boolean {
   if (!ts.isClassElement(node) && !ts.isParameter(node)) return false
   return (node.name !== undefined && ts.isPrivateIdentifier(node.name)) ||
     (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.NonPublicAccessibilityModifier) !== 0

@@ -9,49 +9,24 @@ import type * as current from '../../src/index.js'
 /** The main entry point of some version of the package. */
 export type Raftmesh = typeof current
 
-/** The version whose stored data, API and messages all later versions support. */
-export const BASELINE = '078fb78'
+/** Version 0.7.0. Programs that follow its docs keep working, and its groups upgrade node by node. */
+export const LAST_RELEASE = 'b9e3c4c'
+export const LAST_COMMAND_SET = 14
 
-/** The release with format 6 and command set 5. All later versions support it too. */
-export const SET_5_RELEASE = '13e678f'
+/** The release that wrote the fixtures of format 5. */
+export const FORMAT_5_RELEASE = '078fb78'
 
-/** The release with format 6 and command set 7. All later versions support it too. */
-export const SET_7_RELEASE = '264c26f'
-
-/** Version 0.2.0, with format 6 and command set 10. All later versions support it too. */
+/** Version 0.2.0, with command set 10. A test lets it write data. */
 export const SET_10_RELEASE = 'b6c138e'
-
-/** Version 0.3.0, with format 6 and command set 11. All later versions support it too. */
-export const SET_11_RELEASE = 'afcfc12'
-
-/** Version 0.4.0, with format 6 and command set 12. All later versions support it too. */
-export const SET_12_RELEASE = '2f12903'
-
-/** Version 0.5.0, with format 6 and command set 13. All later versions support it too. */
-export const SET_13_RELEASE = 'd09683c'
-
-/** Version 0.6.0, with format 6 and command set 14. All later versions support it too. */
-export const SET_14_RELEASE = '6b5aadc'
-
-export const LAST_RELEASE = SET_14_RELEASE
 
 /** The last commit with format 2 of the data directory, or the commit or tag in `UPGRADE_FROM`. */
 export const OLDER_COMMIT = process.env.UPGRADE_FROM ?? '39b0141'
 
-/** The variable that can name a built checkout, for each release. */
-export const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
-  [BASELINE, 'BASELINE_CHECKOUT'],
-  [SET_5_RELEASE, 'SET_5_CHECKOUT'],
-  [SET_7_RELEASE, 'SET_7_CHECKOUT'],
+/** The variable that can name a built checkout, for each release that tests run. */
+const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
   [SET_10_RELEASE, 'SET_10_CHECKOUT'],
-  [SET_11_RELEASE, 'SET_11_CHECKOUT'],
-  [SET_12_RELEASE, 'SET_12_CHECKOUT'],
-  [SET_13_RELEASE, 'SET_13_CHECKOUT'],
-  [SET_14_RELEASE, 'SET_14_CHECKOUT']
+  [LAST_RELEASE, 'LAST_RELEASE_CHECKOUT']
 ])
-
-/** The commits of all releases, oldest first. */
-export const RELEASED_COMMITS: readonly string[] = [...CHECKOUT_VARIABLES.keys()]
 
 const run = promisify(execFile)
 
@@ -100,7 +75,7 @@ export async function hasCheckout (commit: string): Promise<boolean> {
 /**
  * Returns the directory of a built checkout, which other tests share: do not write into it.
  *
- * A variable such as `SET_12_CHECKOUT` can name it. Otherwise the commit is built once, into the cache.
+ * A variable such as `LAST_RELEASE_CHECKOUT` can name it. Otherwise the commit is built once, into the cache.
  */
 export async function builtCheckout (commit: string): Promise<string> {
   const given = givenCheckout(commit)

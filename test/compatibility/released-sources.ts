@@ -1,8 +1,7 @@
-/** Collects the examples and the snippets of the docs that releases have in git. */
+/** Collects the examples and the snippets of the docs that a release has in git. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, posix } from 'node:path'
-import ts from 'typescript'
+import { join } from 'node:path'
 import { filesOf } from '../docs/page-files.js'
 import { root } from '../docs/program.js'
 import { snippetsOf } from '../docs/snippets.js'
@@ -32,29 +31,12 @@ export async function readSources (commit: string): Promise<ReleasedSource[]> {
 
 function sourcesOf (commit: string, file: string, text: string): ReleasedSource[] {
   const folder = `${root}test/compatibility/${commit}`
-  // The first release imported the package by its path.
-  if (file.endsWith('.ts')) return [{ kind: 'example', where: `${commit} ${file}`, path: `${folder}/${file}`, text: text.replaceAll("'../../src/index.js'", "'raftmesh'") }]
+  if (file.endsWith('.ts')) return [{ kind: 'example', where: `${commit} ${file}`, path: `${folder}/${file}`, text }]
   // Other pages import the tutorial's modules, so these files keep their names, and all snippets share a folder.
   if (file === 'docs/tutorial.md') return [...filesOf(text)].map(([name, code]) => ({ kind: 'snippet', where: `${commit} ${name} of ${file}`, path: `${folder}/${name}`, text: code }))
   return snippetsOf(text).map(({ line, code }) => {
     // Other snippets import this one.
     const name = code.startsWith('// votes.mts') ? 'votes.mts' : `${file.replaceAll('/', '-')}-${line}.ts`
     return { kind: 'snippet', where: `${commit} ${file}:${line}`, path: `${folder}/${name}`, text: `${code}\nexport {}\n` }
-  })
-}
-
-/** Leaves out each source that equals an earlier one, together with all the sources that it imports. */
-export function withoutRepeats<Each extends Source> (sources: readonly Each[]): Each[] {
-  const withoutEnding = (path: string): string => path.replace(/\.m?[jt]s$/, '')
-  const byModule = new Map(sources.map(source => [withoutEnding(source.path), source]))
-  const imports = new Map(sources.map(source => [source, ts.preProcessFile(source.text).importedFiles.flatMap(({ fileName }) => {
-    return fileName.startsWith('.') ? byModule.get(withoutEnding(posix.join(posix.dirname(source.path), fileName))) ?? [] : []
-  })]))
-  const seen = new Set<string>()
-  return sources.filter(source => {
-    const reached = new Set([source])
-    for (const each of reached) for (const imported of imports.get(each) ?? []) reached.add(imported)
-    const key = JSON.stringify([posix.extname(source.path), ...[...reached].map(({ text }) => text)])
-    return !seen.has(key) && seen.add(key)
   })
 }

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { importBuilt } from './old-version.js'
-import type { OpenApi } from './compare-http.js'
 import type { Raftmesh } from './old-version.js'
 import type * as gateway from '../../src/gateway/index.js'
 import type { Endpoint } from '../../src/gateway/endpoint.js'
@@ -11,11 +10,13 @@ import type { Endpoint } from '../../src/gateway/endpoint.js'
 /** Routes that the gateway adds beside its endpoints. Nothing lists them, so they are tried. */
 const OTHER_ROUTES = ['GET /', 'GET /health', 'GET /ready', 'GET /safe-to-stop', 'GET /openapi.json', 'POST /v1/session', 'DELETE /v1/session']
 
+const SECRET = 'the-secret-of-a-gateway-that-only-this-program-asks'
+
 /** Labels whose values are no part of the API. */
 const OPEN_LABELS = new Set(['namespace', 'le', 'queue', 'cron_job', 'lock'])
 
-export interface ServedApi {
-  readonly openapi: OpenApi
+interface ServedApi {
+  readonly openapi: object
   /** Routes that the OpenAPI document does not have. */
   readonly routes: string[]
   /** The type of each metric, and its series with their labels. */
@@ -46,10 +47,10 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
     await cluster.queue('queue').push('item')
     await cluster.cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once' })
     await cluster.cron.run('job', () => {})
-    await using server = await serveHttp(node)
+    await using server = await serveHttp(node, { secret: SECRET })
     const request = async (route: string): Promise<{ status: number, text: string }> => {
       const [method, path = ''] = route.split(' ')
-      const response = await fetch(server.url + path, { method })
+      const response = await fetch(server.url + path, { method, headers: { Authorization: `Bearer ${SECRET}` } })
       return { status: response.status, text: await response.text() }
     }
     const deadline = Date.now() + 10_000
@@ -57,7 +58,7 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
     const routes = endpoints.flatMap(({ method, aliases = [] }) => aliases.map(path => `${method} ${path}`))
     for (const route of OTHER_ROUTES) if ((await request(route)).status !== 404) routes.push(route)
     return {
-      openapi: JSON.parse((await request('GET /openapi.json')).text) as OpenApi,
+      openapi: JSON.parse((await request('GET /openapi.json')).text) as object,
       routes: routes.sort(),
       metrics: parseMetrics((await twoMinutesLater(async () => await request('GET /metrics'))).text)
     }

@@ -49,11 +49,10 @@ describe('the digest of a job', () => {
 
 describe('in this repository', () => {
   const inputs = new Inputs(readTree(root))
-  const jobsIn = (folder: string): Job[] => allJobs(root, { folder, files: ['integration/api/kv.test.ts'] })
-  const jobs = jobsIn('first')
+  const jobs = allJobs(root)
 
   it('each job has the same digest in the next run', () => {
-    expect(jobsIn('second').map(job => inputs.digestOf(job))).toEqual(jobs.map(job => inputs.digestOf(job)))
+    expect(allJobs(root).map(job => inputs.digestOf(job))).toEqual(jobs.map(job => inputs.digestOf(job)))
   })
 
   it.each([

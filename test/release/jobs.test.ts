@@ -1,12 +1,10 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
 import { root } from '../compatibility/old-version.js'
 import { allJobs, chooseJobs } from './jobs.js'
 
-const files = ['integration/long/api/memory.test.ts', 'integration/long/mesh/old-mesh.test.ts']
-const jobs = allJobs(root, { folder: 'projects', files })
+const jobs = allJobs(root)
 const names = (...only: string[]): string[] => chooseJobs(jobs, only).map(({ name }) => name)
 
 it('has one job for each long file, and for each kind of proof', () => {
@@ -14,7 +12,7 @@ it('has one job for each long file, and for each kind of proof', () => {
   expect(names('integration/long/').slice(1).sort()).toEqual(files.map(file => `integration/long/${file}`).sort())
   expect(new Set(names()).size).toBe(jobs.length)
   expect([...new Set(jobs.map(({ part }) => part))].sort()).toEqual([
-    'faults', 'installs', 'integration', 'lint', 'long', 'mutants', 'old-programs', 'prepare', 'shop', 'simulation', 'spawned', 'unit', 'upgrades'
+    'faults', 'installs', 'integration', 'lint', 'long', 'mutants', 'prepare', 'shop', 'simulation', 'spawned', 'unit', 'upgrades'
   ])
 })
 
@@ -22,10 +20,4 @@ it('chooses a part or a file after the preparation, and names the parts after a 
   expect(names('simulation')).toEqual(['prepare', 'fixed-seeds', 'fresh-seeds'])
   expect(names('integration', 'integration/long/api/sessions')).toEqual(['prepare', 'integration', 'integration/long/api/sessions.test.ts'])
   expect(() => names('mutant')).toThrow(/no part "mutant": choose from .*mutants/)
-})
-
-it('treats each file of the last release like its counterpart of today', () => {
-  expect(chooseJobs(jobs, [`${TESTED_RELEASE}/`]).slice(1)).toMatchObject([
-    { part: 'old-programs', name: `${TESTED_RELEASE}/${files[0]}`, isAlone: true }, { isAlone: false, env: { MESH_HOURS: '10' } }
-  ])
 })

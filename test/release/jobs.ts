@@ -2,14 +2,12 @@ import { randomInt } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { SPAWNED } from '../../integration/support/test-lists.js'
-import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
 import { mutants } from '../mutants/index.js'
 import type { Job } from './job.js'
 
 /** The part of a file of integration/long/. The first pattern that fits counts. */
 const PARTS: ReadonlyArray<readonly [part: string, files: RegExp]> = [
-  ['old-programs', /^old-programs/],
-  ['upgrades', /upgrade|^api\/released-|^membership\/old-group/],
+  ['upgrades', /upgrade|^api\/released-/],
   ['installs', /^runtimes\/|^docs\/(install|(libp2p|lowest|npm)-versions)|^api\/helia|^nestjs\/fleet/],
   ['long', /./]
 ]
@@ -28,9 +26,6 @@ const SOAKS: Readonly<Record<string, Job['env']>> = {
 }
 
 const SIMULATION_MINUTES = '8'
-
-/** It compares all tests of today with those of the last release. */
-const SELECTION = 'old-programs/last-release.test.ts'
 
 type Run = Pick<Job, 'command' | 'runArguments' | 'entries'>
 
@@ -51,11 +46,8 @@ const testsIn = (folder: string): string[] => readdirSync(folder, { recursive: t
 /** Makes what several jobs need. Every choice of jobs begins with it. */
 export const PREPARE: Job = { part: 'prepare', name: 'prepare', command: ['node', 'dist/test/release/prepare.js'], isAlone: true }
 
-/** The test files of the last release that have to run, and the folder in which their project is made. */
-export interface OldFiles { readonly folder: string, readonly files: readonly string[] }
-
 /** Returns all jobs of a release's proof, in the order in which they start. */
-export function allJobs (root: string, { folder, files }: OldFiles): Job[] {
+export function allJobs (root: string): Job[] {
   const whole = (part: string, run: Run, isAlone = false): Job => ({ part, name: part, ...run, isAlone })
   const faults = (...args: string[]): Run =>
     ({ ...program('integration/faults/main.ts', args), runArguments: ['--seed', String(randomInt(1, 2 ** 31))] })
@@ -67,18 +59,10 @@ export function allJobs (root: string, { folder, files }: OldFiles): Job[] {
     .map((file): Job => ({
       part: PARTS.find(([, files]) => files.test(file))![0],
       name: `integration/long/${file}`,
-      ...vitest(['--project', 'long', `integration/long/${file}`], file === SELECTION ? undefined : [`integration/long/${file}`]),
-      env: file === SELECTION ? { NO_OLD_FILES: '1' } : SOAKS[file],
+      ...vitest(['--project', 'long', `integration/long/${file}`], [`integration/long/${file}`]),
+      env: SOAKS[file],
       isAlone: ALONE.test(file)
     }))
-  const old = files.map((file): Job => ({
-    part: 'old-programs',
-    name: `${TESTED_RELEASE}/${file}`,
-    ...program('test/release/old-file.ts', [file]),
-    runArguments: [folder],
-    env: SOAKS[file.replace('integration/long/', '')],
-    isAlone: ALONE.test(file)
-  }))
   const jobs = [
     PREPARE,
     whole('integration', vitest(['--project', 'integration'], integration), true),
@@ -90,7 +74,6 @@ export function allJobs (root: string, { folder, files }: OldFiles): Job[] {
     whole('mutants', program('test/mutants/gate/main.ts', ['--jobs', '1'], catchers)),
     whole('faults', faults('--minutes', '2')),
     ...long,
-    ...old,
     ...SPAWNED.map(file => ({ part: 'spawned', name: `spawned/${file}`, ...vitest(['--project', 'spawned', file], [file]) }))
   ]
   return [...jobs.filter(job => job.isAlone === true), ...jobs.filter(job => job.isAlone !== true)]

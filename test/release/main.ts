@@ -1,11 +1,8 @@
 /** Runs every kind of proof on one revision. Exit code 0: all have passed. 1: not all. 2: it could not start. 130: interrupted. */
-import { chmodSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
-import { availableParallelism, tmpdir } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
-import { selectFiles } from '../compatibility/old-programs/selection.js'
-import { hasCommit, root } from '../compatibility/old-version.js'
+import { root } from '../compatibility/old-version.js'
 import { count } from '../simulation/runner/arguments.js'
 import { tryLock } from '../support/file-lock.js'
 import { Inputs } from './inputs.js'
@@ -22,25 +19,11 @@ const USAGE = `npm run test:release -- [options]
   --jobs N         at most so many jobs at a time (two for each core)`
 
 /** Variables that choose other code, seeds or lengths for a test, or settings for a node. */
-const CHANGES_TESTS = /^(RAFTMESH_(?!TEST_CACHE)|MESH_|FLIP_|POOL_|FUZZ_|UPDATE_|UPGRADE_|BASELINE_|BENCH_|SOAK|SPAWN_NODES|NO_OLD_FILES|ON_OWN_RELEASE)|_(CHECKOUT|SEEDS?)$/
+const CHANGES_TESTS = /^(RAFTMESH_(?!TEST_CACHE)|MESH_|FLIP_|POOL_|FUZZ_|UPDATE_|UPGRADE_|BENCH_|SOAK|SPAWN_NODES)|_(CHECKOUT|SEEDS?)$/
 
 const print = (line: string): void => { process.stdout.write(`${line}\n`) }
 
-/** Returns a folder that lasts as long as this process. An old test runs the command line there as another user. */
-function temporaryFolder (): string {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'raftmesh-old-programs-')))
-  chmodSync(folder, 0o755)
-  process.once('exit', () => { rmSync(folder, { recursive: true, force: true }) })
-  return folder
-}
-
-async function listJobs (): Promise<Job[]> {
-  // Without the commit, last-release.test.ts reports that it is skipped.
-  const files = await hasCommit(TESTED_RELEASE) ? selectFiles().distinct : []
-  return allJobs(root, { folder: temporaryFolder(), files })
-}
-
-async function parseOptions (): Promise<{ jobs: Job[], isAll: boolean, atOnce: number, isFresh: boolean, allowsSkipped: boolean }> {
+function parseOptions (): { jobs: Job[], isAll: boolean, atOnce: number, isFresh: boolean, allowsSkipped: boolean } {
   const flag = { type: 'boolean', default: false } as const
   try {
     const { values } = parseArgs({ options: { only: { type: 'string', multiple: true }, jobs: { type: 'string' }, fresh: flag, 'allow-skipped': flag, help: flag } })
@@ -49,7 +32,7 @@ async function parseOptions (): Promise<{ jobs: Job[], isAll: boolean, atOnce: n
       process.exit(0)
     }
     const atOnce = count('--jobs', values.jobs, 2 * availableParallelism(), 1)
-    const all = await listJobs()
+    const all = allJobs(root)
     const jobs = chooseJobs(all, values.only ?? [])
     return { jobs, isAll: jobs.length === all.length, atOnce, isFresh: values.fresh, allowsSkipped: values['allow-skipped'] }
   } catch (error) {
@@ -58,7 +41,7 @@ async function parseOptions (): Promise<{ jobs: Job[], isAll: boolean, atOnce: n
   }
 }
 
-const { jobs, isAll, atOnce, isFresh, allowsSkipped } = await parseOptions()
+const { jobs, isAll, atOnce, isFresh, allowsSkipped } = parseOptions()
 const [revision, hasChanged] = [revisionOf(root), watchRevision(root)]
 const results = new Results(join(root, '.release', `node${process.versions.node}`), new Inputs(readTree(root)))
 const lock = await tryLock(join(root, '.release', 'lock'))

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { root } from '../../../test/compatibility/old-version.js'
@@ -9,9 +9,6 @@ export interface Release {
   readonly name: string
   readonly program: string
   readonly commandLine: string
-  readonly hasSpawnNode: boolean
-  /** Whether `join` has the option `optional`. */
-  readonly hasOptional: boolean
 }
 
 /** Installs the package of a commit, or of the working tree, in a folder of `directory`. It uses an installation that is there already. */
@@ -26,12 +23,5 @@ export async function install (directory: string, commit: string | undefined): P
     await runInProject(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', tarball)
   }
   await cp(join(root, 'dist/integration/faults/shop/app'), join(project, 'app'), { recursive: true })
-  const joinOptions = join(installed, 'dist/src/api/join-options.d.ts')
-  return {
-    name,
-    program: join(project, 'app/shop.js'),
-    commandLine: join(installed, 'dist/src/cli/main.js'),
-    hasSpawnNode: existsSync(join(installed, 'dist/src/spawn/index.js')),
-    hasOptional: existsSync(joinOptions) && readFileSync(joinOptions, 'utf8').includes('optional?:')
-  }
+  return { name, program: join(project, 'app/shop.js'), commandLine: join(installed, 'dist/src/cli/main.js') }
 }

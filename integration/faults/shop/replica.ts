@@ -131,7 +131,7 @@ export class Replica {
     for (const path of [socket, probeSocket, place.socket]) if (path !== undefined) rmSync(path, { force: true })
     const log = join(timeline.journal.directory, `${name}.log`)
     const settings: Settings = {
-      ...this.init.settings(), ...this.version, name, isSpawned: release.hasSpawnNode, hasOptional: release.hasOptional,
+      ...this.init.settings(), ...this.version, name,
       dataDir, listen: place.listen, announce: place.announce, socket, probeSocket, log
     }
     const child = this.#child = new Child({ name, script: release.program, execPath: place.execPath, env: { SHOP: JSON.stringify(settings) } })

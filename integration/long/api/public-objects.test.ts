@@ -1,11 +1,11 @@
-/** Programs log public objects and pass their members as callbacks, which neither the types nor our own old tests show. */
+/** Programs log public objects and pass their members as callbacks, which the types do not show. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { beforeAll, expect, it } from 'vitest'
-import { builtCheckout, hasCheckout, LAST_RELEASE, root, SET_10_RELEASE } from '../../../test/compatibility/old-version.js'
+import { builtCheckout, hasCheckout, LAST_RELEASE, root } from '../../../test/compatibility/old-version.js'
 import { readDeclared } from '../../../test/compatibility/public-objects/declared.js'
 import { MADE_BY_OTHERS } from '../../../test/compatibility/public-objects/samples.js'
 import type { Declared } from '../../../test/compatibility/public-objects/declared.js'
@@ -40,9 +40,9 @@ it('each object, result and error can be printed and turned into JSON, and shows
   expect(today.flaws).toEqual([])
 })
 
-it.for([SET_10_RELEASE, LAST_RELEASE])('the objects can do everything that they could in %s', async (release, { skip }) => {
-  if (!await hasCheckout(release)) skip(`This test needs git, and a clone that has ${release}`)
-  const { abilities } = await surveyOf(await builtCheckout(release))
+it(`the objects can do everything that they could in ${LAST_RELEASE}`, async ({ skip }) => {
+  if (!await hasCheckout(LAST_RELEASE)) skip(`This test needs git, and a clone that has ${LAST_RELEASE}`)
+  const { abilities } = await surveyOf(await builtCheckout(LAST_RELEASE))
   expect(abilities).toEqual(expect.arrayContaining([
     'Lease from member of createNode: inspect works',
     'Lease from member of spawnNode: String works',

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { builtCheckout, hasCheckout, LAST_RELEASE, SET_13_RELEASE } from '../../../test/compatibility/old-version.js'
+import { builtCheckout, hasCheckout, LAST_RELEASE } from '../../../test/compatibility/old-version.js'
 import { programPath } from '../../../test/support/program.js'
 import { absent } from '../../faults/probe.js'
 import { canDiscoverPods } from './prometheus.js'
@@ -59,18 +59,11 @@ const missing = await whyMissing()
 
 describe.skipIf(missing !== undefined)(`the manifests under Kubernetes${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
   describe.each([['an application', 'shop'], ['standalone nodes', 'raftmesh']] as const)('%s', (_, set) => {
-    it('"restricted" refuses the pods of 0.5.0, and their successors open the same volumes with the same Secret', async ({ skip }) => {
-      if (!await hasCheckout(SET_13_RELEASE)) skip(`this clone lacks the commit ${SET_13_RELEASE}`)
-      const { refusal, before, after, openedByFsGroup } = await runWithoutOutage('upgrade', set, await builtCheckout(SET_13_RELEASE))
-      expect(refusal).toMatch(/violates PodSecurity.*allowPrivilegeEscalation.*capabilities.*runAsNonRoot.*seccompProfile/)
-      expect(openedByFsGroup).toEqual([`${set}-1`])
-      expect(after).toEqual(before)
-    })
-
     it('the pods of the last release are replaced, and their successors open the same volumes', async ({ skip }) => {
       if (!await hasCheckout(LAST_RELEASE)) skip(`this clone lacks the commit ${LAST_RELEASE}`)
-      const { refusal, before, after } = await runWithoutOutage('upgrade', set, await builtCheckout(LAST_RELEASE))
+      const { refusal, before, after, openedByFsGroup } = await runWithoutOutage('upgrade', set, await builtCheckout(LAST_RELEASE))
       expect(refusal).toBe('')
+      expect(openedByFsGroup).toEqual([`${set}-1`])
       expect(after).toEqual(before)
     })
 

@@ -15,13 +15,7 @@ import type { PeerId, PrivateKey } from '@libp2p/interface'
 export const NS = '/raft/orders'
 export const SOON = { timeout: 60_000, interval: 50 }
 
-export interface SceneOptions {
-  readonly encryptionKey?: string
-  /** The members that run an earlier release, and its functions. */
-  readonly old?: { readonly names: readonly string[] } & Version
-}
-
-export interface Version { readonly createNode: typeof createNode, readonly recoverGroup: typeof recoverGroup }
+export interface SceneOptions { readonly encryptionKey?: string }
 
 export class Scene implements AsyncDisposable {
   readonly network = new Network()
@@ -40,7 +34,7 @@ export class Scene implements AsyncDisposable {
   id (name: string): PeerId { return peerIdFromPrivateKey(this.#keys.get(name) as PrivateKey) }
 
   async join (name: string, options: JoinOptions = { bootstrap: { mode: 'expect', expect: 3 } }): Promise<Cluster> {
-    const node = await this.#start(name, this.#versionOf(name).createNode, join(this.directory, name))
+    const node = await this.#start(name, join(this.directory, name))
     await this.network.add(node)
     this.#clusters.set(name, await node.join(NS, { encryptionKey: this.options.encryptionKey, ...options }))
     return this.cluster(name)
@@ -54,7 +48,7 @@ export class Scene implements AsyncDisposable {
 
   /** Makes a client on a node of its own, whose options name only the member `via`. */
   async client (name: string, via: string, options: ClientOptions = {}): Promise<Client> {
-    const node = await this.#start(name, createNode)
+    const node = await this.#start(name)
     const client = node.client(NS, { encryptionKey: this.options.encryptionKey, peers: this.node(via).addresses(), ...options })
     await client.barrier()
     await this.network.add(node)
@@ -87,7 +81,7 @@ export class Scene implements AsyncDisposable {
     }
     if (this.#clusters.size > 1) for (const cluster of this.#clusters.values()) await vi.waitFor(async () => { await cluster.barrier() }, SOON)
     const { keys } = resolveClientOptions({ encryptionKey: this.options.encryptionKey })
-    await this.#versionOf(name).recoverGroup({ dataDir: join(this.directory, name), namespace: NS, keys, confirm: async () => true })
+    await recoverGroup({ dataDir: join(this.directory, name), namespace: NS, keys, confirm: async () => true })
     const cluster = await this.join(name)
     await vi.waitFor(async () => { await cluster.barrier() }, SOON)
     return cluster
@@ -98,21 +92,16 @@ export class Scene implements AsyncDisposable {
     await rm(this.directory, { recursive: true, force: true })
   }
 
-  #versionOf (name: string): Version {
-    const { old } = this.options
-    return old?.names.includes(name) === true ? old : { createNode, recoverGroup }
-  }
-
   async #keyOf (name: string): Promise<PrivateKey> {
     const key = this.#keys.get(name) ?? await generateKeyPair('Ed25519')
     this.#keys.set(name, key)
     return key
   }
 
-  async #start (name: string, create: typeof createNode, dataDir?: string): Promise<RaftNode> {
+  async #start (name: string, dataDir?: string): Promise<RaftNode> {
     const privateKey = await this.#keyOf(name)
     const connectionGater = this.network.gaterOf(this.id(name))
-    const node = await create({ dataDir, privateKey, libp2p: { connectionGater } })
+    const node = await createNode({ dataDir, privateKey, libp2p: { connectionGater } })
     this.#nodes.set(name, node)
     return node
   }

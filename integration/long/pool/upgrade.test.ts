@@ -1,9 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
-import { builtCheckout, hasCheckout, SET_5_RELEASE } from '../../../test/compatibility/old-version.js'
+import { COMMAND_SET } from '../../../src/base/command-set.js'
+import { builtCheckout, hasCheckout, LAST_COMMAND_SET, LAST_RELEASE } from '../../../test/compatibility/old-version.js'
 import { CliNode } from '../../support/cli-process.js'
 import type { CliPlace } from '../../support/cli-process.js'
 import type { PoolStatus } from '../../../src/index.js'
@@ -11,11 +12,13 @@ import type { PoolStatus } from '../../../src/index.js'
 const POOL = '/raft/tenants'
 const NODES = ['a', 'b', 'c']
 const WAIT = { timeout: 90_000, interval: 200 }
+const SECRET = 'the-secret-of-the-gateways-of-this-pool'
+const headers = { Authorization: `Bearer ${SECRET}` }
 
 interface Node { readonly cli: CliNode, readonly address: string, readonly url: string }
 
-it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then restores a tenant`, async ({ skip }) => {
-  if (!await hasCheckout(SET_5_RELEASE)) skip(`This test needs git, and a clone that has ${SET_5_RELEASE}`)
+it(`a pool of ${LAST_RELEASE} is upgraded node by node under writes, and then restores a tenant`, async ({ skip }) => {
+  if (!await hasCheckout(LAST_RELEASE)) skip(`This test needs git, and a clone that has ${LAST_RELEASE}`)
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-pool-upgrade-'))
   const started: CliNode[] = []
   const writing = new AbortController()
@@ -24,14 +27,16 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
     await Promise.all(started.map(async cli => { await cli.kill() }))
     await rm(directory, { recursive: true })
   })
-  const checkout = await builtCheckout(SET_5_RELEASE)
+  const checkout = await builtCheckout(LAST_RELEASE)
   const old = { main: join(checkout, 'dist/src/cli/main.js') }
+  const secretFile = join(directory, 'secret')
+  await writeFile(secretFile, SECRET, { mode: 0o600 })
   const nodes = new Map<string, Node>()
   const at = (name: string): Node => nodes.get(name) as Node
 
   async function start (name: string, place?: CliPlace): Promise<void> {
     const cli = new CliNode(join(directory, name), ['--pool', POOL, '--name', name, '--expect', '3', '--http', '127.0.0.1:0', '--http-admin',
-      ...[...nodes.values()].flatMap(({ address }) => ['--join', address])], place)
+      '--secret-file', secretFile, ...[...nodes.values()].flatMap(({ address }) => ['--join', address])], place)
     started.push(cli)
     const [address] = await cli.addresses()
     const { url } = await cli.until(({ event }) => event === 'http')
@@ -44,7 +49,7 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
     return out
   }
 
-  const statusAt = async (name: string): Promise<Partial<PoolStatus>> => await (await fetch(`${at(name).url}/v1/pool`)).json() as PoolStatus
+  const statusAt = async (name: string): Promise<Partial<PoolStatus>> => await (await fetch(`${at(name).url}/v1/pool`, { headers })).json() as PoolStatus
   const keyAt = ({ url }: Node, tenant: string, key: string): string => `${url}/v1/kv/${key}?ns=${POOL}/${tenant}`
 
   /** The keys whose writes were acknowledged, by tenant. */
@@ -60,7 +65,7 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
       for (let i = 0; !writing.signal.aborted; i++) {
         const [key, node] = [`key${i}`, [...nodes.values()][i % nodes.size]]
         // A node that stops breaks its connections.
-        const response = await fetch(keyAt(node, tenant, key), { method: 'PUT', body: key }).catch(() => undefined)
+        const response = await fetch(keyAt(node, tenant, key), { method: 'PUT', body: key, headers }).catch(() => undefined)
         if (response?.ok === true) keys.push(key)
         await response?.body?.cancel()
         await pause(200)
@@ -70,6 +75,16 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
 
   async function expectProgress (): Promise<void> {
     await Promise.all([...written.values()].map(async keys => { await expect.poll(() => keys.length, WAIT).toBeGreaterThan(keys.length + 5) }))
+  }
+
+  /** Checks the command set of the directory and of each tenant, on each node. */
+  async function expectCommandSet (commandSet: number): Promise<void> {
+    for (const namespace of [POOL, ...[...written.keys()].map(tenant => `${POOL}/${tenant}`)]) {
+      for (const { url } of nodes.values()) {
+        const status = async (): Promise<unknown> => await (await fetch(`${url}/v1/status?ns=${namespace}`, { headers })).json()
+        await expect.poll(status, { ...WAIT, message: namespace }).toMatchObject({ commandSet })
+      }
+    }
   }
 
   await start('a', old)
@@ -92,16 +107,17 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
     await run(next, 'pool', 'create', POOL, 'brief')
     await run(name, 'pool', 'rm', POOL, 'brief', '--yes')
     // A node asks itself to found the names that it creates. The older nodes must get their copies nevertheless.
-    const created = await fetch(`${at(name).url}/v1/pool/namespaces/own`, { method: 'PUT' })
+    const created = await fetch(`${at(name).url}/v1/pool/namespaces/own`, { method: 'PUT', headers })
     expect(created.ok, await created.text()).toBe(true)
     await run(name, 'pool', 'rm', POOL, 'own', '--yes')
     await expectProgress()
+    await expectCommandSet(name === 'c' ? COMMAND_SET : LAST_COMMAND_SET)
   }
 
   writing.abort()
   await Promise.all(writers)
   for (const [tenant, keys] of written) {
-    expect(await Promise.all(keys.map(async key => await (await fetch(keyAt(at('b'), tenant, key))).text()))).toEqual(keys)
+    expect(await Promise.all(keys.map(async key => await (await fetch(keyAt(at('b'), tenant, key), { headers })).text()))).toEqual(keys)
   }
   await expect.poll(async () => await statusAt('a'), WAIT).toMatchObject({ namespaces: written.size, lackingCount: 0, moveCount: 0, alarms: [] })
   await run('a', 'safe-to-stop')
@@ -111,6 +127,6 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
   await run('b', 'backup', anna, '--to', backups)
   await run('a', 'set', anna, 'plan', 'pro')
   await run('c', 'pool', 'restore', POOL, '--name', 'anna', '--from', backups, '--replace')
-  await expect.poll(async () => await (await fetch(keyAt(at('a'), 'anna', 'plan'))).text(), WAIT).toBe('free')
+  await expect.poll(async () => await (await fetch(keyAt(at('a'), 'anna', 'plan'), { headers })).text(), WAIT).toBe('free')
   await run('a', 'ready', POOL, '--timeout', '90s')
 }, 20 * 60_000)

@@ -1,26 +1,14 @@
 /** A small shop, written as docs/guide/deploying.md says. The run copies this folder beside an installed package, so it imports nothing else. */
 import { createServer } from 'node:http'
+import { spawnNode } from 'raftmesh/spawn'
 import { logger, note, noteStalls } from './notes.js'
 import { routes } from './routes.js'
 import { work } from './work.js'
-import type { JoinOptions, RaftNode } from 'raftmesh'
-import type { SpawnedNode } from 'raftmesh/spawn'
+import type { JoinOptions } from 'raftmesh'
 import type { Settings } from './types.js'
 
 const settings = JSON.parse(process.env.SHOP ?? '') as Settings
 const { name, dataDir, listen, announce, peers, namespace, key, backups, found, reviews } = settings
-const namespaces = reviews === undefined ? [namespace] : [namespace, reviews]
-
-/** Releases without `spawnNode` embed the node, as their own guide says. */
-async function start (): Promise<{ node: RaftNode | SpawnedNode, url: string }> {
-  const options = { name, dataDir, listen: [listen], announce: [announce], bootstrap: [...peers], logger }
-  if (settings.isSpawned) {
-    const node = await (await import('raftmesh/spawn')).spawnNode(options)
-    return { node, url: (await node.serveHttp({ namespaces })).url }
-  }
-  const node = await (await import('raftmesh')).createNode(options)
-  return { node, url: (await (await import('raftmesh/gateway')).serveHttp(node, { namespaces })).url }
-}
 
 function optionsOf (joined: string): Pick<JoinOptions, 'encryptionKey' | 'bootstrap'> {
   return { encryptionKey: key, bootstrap: found.includes(joined) ? { mode: 'expect', expect: 3 } : { mode: 'join' } }
@@ -28,8 +16,9 @@ function optionsOf (joined: string): Pick<JoinOptions, 'encryptionKey' | 'bootst
 
 process.on('disconnect', () => process.exit(1)) // The run has ended.
 noteStalls()
-const { node, url } = await start()
-note({ type: 'started', nodePid: 'pid' in node ? node.pid : process.pid })
+const node = await spawnNode({ name, dataDir, listen: [listen], announce: [announce], bootstrap: [...peers], logger })
+const { url } = await node.serveHttp({ metricsOnly: true })
+note({ type: 'started', nodePid: node.pid })
 
 const closing = new AbortController()
 const probes = createServer((request, response) => {
@@ -40,7 +29,7 @@ const probes = createServer((request, response) => {
 
 const [cluster, reviewsCluster] = await Promise.all([
   node.join(namespace, { ...optionsOf(namespace), backups }),
-  reviews === undefined ? undefined : node.join(reviews, { ...optionsOf(reviews), ...settings.hasOptional ? { optional: true } : {} })
+  reviews === undefined ? undefined : node.join(reviews, { ...optionsOf(reviews), optional: true })
 ])
 
 const server = createServer(routes(cluster, reviewsCluster, closing.signal)).listen(settings.socket)
@@ -55,8 +44,7 @@ async function shutDown (): Promise<void> {
   process.exit(0)
 }
 process.on('SIGTERM', shutDown)
-const events: Pick<RaftNode, 'addEventListener'> = node
-events.addEventListener('failed', ({ detail: error }) => {
+node.addEventListener('failed', ({ detail: error }) => {
   console.error(error)
   process.exit(1)
 })

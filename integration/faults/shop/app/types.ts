@@ -10,9 +10,6 @@ export interface Version {
 
 export interface Settings extends Version {
   readonly name: string
-  readonly isSpawned: boolean
-  /** Whether this release of raftmesh has the option `optional`. */
-  readonly hasOptional: boolean
   readonly dataDir: string
   readonly listen: string
   readonly announce: string
