@@ -14,12 +14,12 @@ export interface ReleasedSource extends Source {
 
 const FOLDERS = ['README.md', 'docs', 'examples']
 
-/** The blocks of the API reference are signatures, not programs. */
-const REFERENCE = 'docs/reference/api/'
+/** The blocks of the API reference are signatures, and those of the internals are not for users. */
+const LEFT_OUT = /^docs\/(reference\/api|internals)\//
 
 /** Returns the sources of a release. Their paths are in a folder of the repository that does not exist, so that they find its dependencies. */
 export async function readSources (commit: string): Promise<ReleasedSource[]> {
-  const files = (await listFiles(commit, FOLDERS)).filter(file => /\.(ts|md)$/.test(file) && !file.startsWith(REFERENCE))
+  const files = (await listFiles(commit, FOLDERS)).filter(file => /\.(ts|md)$/.test(file) && !LEFT_OUT.test(file))
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-released-sources-'))
   try {
     await extractCommit(commit, FOLDERS, directory)

@@ -82,7 +82,7 @@ it(`a pool of ${LAST_RELEASE} is upgraded node by node under writes, and then re
     for (const namespace of [POOL, ...[...written.keys()].map(tenant => `${POOL}/${tenant}`)]) {
       for (const { url } of nodes.values()) {
         const status = async (): Promise<unknown> => await (await fetch(`${url}/v1/status?ns=${namespace}`, { headers })).json()
-        await expect.poll(status, { ...WAIT, message: namespace }).toMatchObject({ commandSet })
+        await expect.poll(status, { ...WAIT, message: namespace }).toMatchObject({ namespaces: [{ namespace, commandSet }] })
       }
     }
   }
