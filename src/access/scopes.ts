@@ -1,7 +1,6 @@
 import { InvalidArgumentError } from '../errors.js'
 import { describe, toBytes, toKeyBytes } from '../base/arguments.js'
 import { prefixEnd } from '../base/bytes.js'
-import { warnOnce } from '../base/warn.js'
 import { CRON_ROOT } from '../machine/kv/commands/kv-types.js'
 import { queueKeys } from '../machine/kv/rules/queue-rows.js'
 import { checkName, ownPrefix } from '../recipes/shared/names.js'
@@ -30,10 +29,10 @@ export function prefixOfScope (scope: Scope, role: string): Uint8Array {
   // An undefined variable must not give the role for every key.
   const name = given[0] ?? SCOPES.find(name => name !== 'prefix' && name in scope) ?? 'prefix'
   if (name === 'prefix') {
-    // Empty bytes cause no warning, because `policy()` shows a role for all keys that way.
+    // Empty bytes are accepted, because `policy()` shows a role for all keys that way.
     if ('prefix' in scope && (scope.prefix ?? '') === '') {
-      warnOnce('RAFTMESH_EMPTY_PREFIX', `The prefix of the role ${role} is empty, so the role applies to all keys. ` +
-        'Pass the prefix that you meant, or leave out the option')
+      throw new InvalidArgumentError(`The prefix of the role ${role} is ${scope.prefix === '' ? 'empty' : String(scope.prefix)}: ` +
+        'give the prefix that you meant, or leave it out for a role for all keys')
     }
     return toKeyBytes(scope.prefix ?? '', 'prefix')
   }

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from '../errors.js'
 import { checkBoolean, checkInteger, checkOptions, checkSize, describe } from '../base/arguments.js'
+import { checkConditions } from '../base/conditions.js'
 import { hideSecrets } from '../secrets.js'
 import type { QuotaOptions } from './quota.js'
 import type { QuotaLimits } from '../machine/index.js'
@@ -9,6 +10,11 @@ export { checkNamespace, isNamespace, MAX_NAMESPACE_BYTES } from '../base/namesp
 /** Checks the options of a change of the policy, and returns `expectedIndex`. */
 export function checkExpectedIndex (options: { expectedIndex?: number } | undefined): number | undefined {
   checkOptions(options, ['signal', 'expectedIndex'], 'the options of a change')
+  return expectedIndexOf(options)
+}
+
+function expectedIndexOf (options: { expectedIndex?: number } | undefined): number | undefined {
+  checkConditions(options, ['expectedIndex'], 'a change')
   const expectedIndex = options?.expectedIndex
   if (expectedIndex !== undefined && (!Number.isSafeInteger(expectedIndex) || expectedIndex < 0)) {
     throw new InvalidArgumentError(`expectedIndex must be a log index, got ${describe(expectedIndex)}`)
@@ -21,8 +27,7 @@ interface MemberChange { expectedIndex?: number, force?: boolean }
 /** Checks the options of a change of the members, and fills in the defaults. */
 export function checkMemberChange (options: MemberChange | undefined): MemberChange & { force: boolean } {
   checkOptions(options, ['signal', 'expectedIndex', 'force'], 'the options of a change')
-  const { force, expectedIndex } = options ?? {}
-  return { expectedIndex: checkExpectedIndex({ expectedIndex }), force: checkBoolean(force, false, 'force') }
+  return { expectedIndex: expectedIndexOf(options), force: checkBoolean(options?.force, false, 'force') }
 }
 
 /** @throws InvalidArgumentError */

@@ -50,11 +50,12 @@ export abstract class AdminHandle extends KvHandle {
   }
 
   async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
-    const { signal, expectedIndex } = options ?? {}
-    await this.#changeRights('setRole', roleEdit(peer, role, options), { signal, expectedIndex })
+    const edit = roleEdit(peer, role, options)
+    const condition = options !== undefined && 'expectedIndex' in options ? { expectedIndex: options.expectedIndex } : {}
+    await this.#changeRights('setRole', edit, { signal: options?.signal, ...condition })
   }
 
-  /** Changes the rights of a peer, and warns if that peer can get around its role. */
+  /** Changes the rights of a peer. The leader refuses a new role that the peer can get around, so this warns only of a stored one. */
   async #changeRights (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
     const { admitsAll, bypassesRole } = await this.changePolicy(what, edit, options)
     if (bypassesRole) warnOfListedPeer(this.namespace, edit.peer)

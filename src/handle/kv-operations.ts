@@ -6,6 +6,7 @@ import {
 import { encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../machine/kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../machine/kv/commands/txn-codec.js'
+import { checkConditions } from '../base/conditions.js'
 import { checkList } from '../base/list-limits.js'
 import { MAX_BATCH_OPERATIONS } from '../base/size-limits.js'
 import { readResultOf, unreadableResult } from '../protocol/kv-results.js'
@@ -35,6 +36,7 @@ const MAX_BARRIER = 24 * 60 * 60_000
 const MAX_INDEX = Number.MAX_SAFE_INTEGER
 const rangeKeys = ['key', 'prefix', 'from', 'to']
 const writeKeys = ['signal', 'forward', 'peer']
+const versionKeys = ['version']
 const setKeys = ['version', 'lease', 'ttl', ...writeKeys]
 const readKeys = ['consistency', 'maxAge', 'barrier', 'peer', 'signal']
 /** Freshness of reads without options. Most reads have none, so they share this object. */
@@ -56,6 +58,7 @@ export function toKey (key: unknown): Uint8Array {
 /** With a version, the else branch reads the row's version for the error. */
 export function toSet (key: unknown, value: unknown, options: SetOptions = {}): KvCommand {
   checkOptions(options, setKeys, 'the options of set')
+  checkConditions(options, versionKeys, 'set')
   const { version } = options
   const put: KvOp = { type: 'put', key: toKey(key), value: viewBytes(value, 'The value'), ...lifetimeOf(options) }
   return version === undefined ? put : ifVersion(put, version)
@@ -76,6 +79,7 @@ export function toIncrement (key: unknown, by: unknown, options: IncrementOption
 /** Returns a transaction even if nothing is compared, because its result tells whether the key existed. */
 export function toDelete (key: unknown, options: DeleteOptions = {}): TxnCommand {
   checkOptions(options, ['version', ...writeKeys], 'the options of delete')
+  checkConditions(options, versionKeys, 'delete')
   const { version } = options
   const del: KvOp = { type: 'delete', key: toKey(key) }
   return version === undefined ? { type: 'txn', compare: [], then: [del], else: [] } : ifVersion(del, version)
@@ -98,6 +102,7 @@ export function toBatch (operations: unknown): KvCommand {
 
 export function toTxn (txn: Txn, clock: Clock = systemClock): TxnCommand {
   checkOptions(txn, ['compare', 'then', 'else'], 'a transaction')
+  checkConditions(txn, ['compare'], 'a transaction')
   return {
     type: 'txn',
     compare: list(txn.compare, 'compare').flatMap((comparison, i) => compares(comparison as Comparison, `comparison ${i}`)),
@@ -275,11 +280,13 @@ function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
   }
 }
 
-function deleteRange ({ key, prefix, from, to, limit }: DeleteRangeOptions, what: string): TxnOp {
+function deleteRange (range: DeleteRangeOptions, what: string): TxnOp {
+  const { key, prefix, from, to, limit } = range
   // An undefined variable must not delete every key.
   if ([key, prefix, from, to].every(bound => bound === undefined)) {
     throw new InvalidArgumentError(`${what} needs a range: key, prefix, or from and to; { prefix: '' } is all keys`)
   }
+  if (key === undefined && prefix === undefined) checkConditions(range, ['from', 'to'], what)
   return { type: 'delete-range', ...toSpan({ key, prefix, from, to }), ...limitOf(limit) }
 }
 
@@ -295,10 +302,11 @@ function increment (key: unknown, by: unknown, ttl: unknown): TxnOp {
 }
 
 const targets = { version: 'version', createRevision: 'create', modRevision: 'mod', lease: 'lease' } as const
+const comparedKeys = ['exists', 'value', ...Object.keys(targets)]
 const relations = { is: '=', not: '!=', above: '>', below: '<' } as const
 
 function compares (comparison: Comparison, what: string): Compare[] {
-  checkOptions(comparison, ['key', 'exists', 'value', ...Object.keys(targets)], what)
+  checkOptions(comparison, ['key', ...comparedKeys], what)
   const key = toKey((comparison as Comparison | undefined)?.key)
   const found: Compare[] = []
   if (comparison.exists !== undefined) {
@@ -317,6 +325,7 @@ function compares (comparison: Comparison, what: string): Compare[] {
   if (found.length === 0) {
     throw new InvalidArgumentError(`${what} compares nothing: give exists, version, createRevision, modRevision, lease or value`)
   }
+  checkConditions(comparison, comparedKeys, what)
   return found
 }
 

@@ -115,7 +115,10 @@ export interface Written { readonly revision: number }
 export interface Deleted extends Written { readonly deleted: number }
 
 export interface SetOptions extends WriteOptions {
-  /** Writes only if the key is at this version; 0 means that it does not exist. Otherwise ConflictError is thrown. */
+  /**
+   * Writes only if the key is at this version; 0 means that it does not exist. Otherwise ConflictError is thrown. The value `undefined`
+   * is refused: to write without a condition, leave the option out.
+   */
   version?: number | undefined
   /** Id of a lease: the key is deleted when the lease ends. A set without `lease` detaches the key from its lease. */
   lease?: number | undefined

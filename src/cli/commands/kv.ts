@@ -11,9 +11,14 @@ import { withClient } from '../with-client.js'
 import type { Command, Handler, OptionSpec, Parsed } from '../command.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
 
+function conditionOf (parsed: Pick<Parsed, 'number'>): { version?: number } {
+  const version = parsed.number('version')
+  return version === undefined ? {} : { version }
+}
+
 const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {
   const bytes = await valueOrInput(value)
-  const options = { signal, version: parsed.number('version'), lease: parsed.number('lease'), ttl: parsed.number('ttl') }
+  const options = { signal, ...conditionOf(parsed), lease: parsed.number('lease'), ttl: parsed.number('ttl') }
   const { revision } = await client.set(key, bytes, options)
   output.out(json ? toJson({ key, revision }) : `set ${key} at revision ${revision}`)
   return 0
@@ -47,11 +52,11 @@ function metaOf ({ value, version, createRevision, modRevision, lease }: Row): P
 }
 
 const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
-  const version = parsed.number('version')
+  const options = { signal, ...conditionOf(parsed) }
   const isPrefix = parsed.flag('prefix')
-  if (isPrefix && version !== undefined) throw new UsageError('--version works only for a single key, without --prefix', 'del')
+  if (isPrefix && 'version' in options) throw new UsageError('--version works only for a single key, without --prefix', 'del')
   if (isPrefix && key === '') throw new UsageError('del --prefix needs the beginning of the keys, so that not all are deleted', 'del')
-  const { revision, deleted } = isPrefix ? await client.deleteRange({ prefix: key, signal }) : await client.delete(key, { signal, version })
+  const { revision, deleted } = isPrefix ? await client.deleteRange({ prefix: key, signal }) : await client.delete(key, options)
   if (json) output.out(toJson({ key, revision, deleted }))
   else if (isPrefix) output.out(`deleted ${deleted} keys at revision ${revision}`)
   else output.out(deleted === 0 ? `${key} was not there` : `deleted ${key} at revision ${revision}`)

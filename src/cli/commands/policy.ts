@@ -38,7 +38,7 @@ export const setRole: Handler = async (client, { positionals: [, peer = '', role
   const [prefix, cron] = [parsed.text('prefix'), parsed.flag('cron')]
   const scope = { ...Object.fromEntries(named), ...(cron ? { cron } : {}), ...(prefix === undefined ? {} : { prefix }) }
   await client.setRole(peer, role as Role | 'default', { signal, ...scope })
-  const keys = prefix === undefined ? '' : prefix === '' ? ' for all keys' : ` for keys that start with ${prefix}`
+  const keys = prefix === undefined ? '' : ` for keys that start with ${prefix}`
   const recipe = cron ? ' for the cron jobs' : named.map(([kind, name]) => ` for the ${kind} ${JSON.stringify(name)}`).join('')
   const result = { peer, role, ...(recipe === '' ? { prefix: '' } : {}), ...scope }
   output.out(json ? toJson(result) : `${peer} has the role ${role}${keys}${recipe}`)

@@ -123,7 +123,8 @@ export const configEndpoints: readonly Endpoint[] = [
     headers: writeConditions,
     answers: { 200: { description: 'The deletion is a version of its own', body: written }, 412: conflict },
     handle: async call => {
-      return await writeIf(call, async (config, key, expectedVersion) => await config.delete(key, { expectedVersion, signal: call.signal }))
+      return await writeIf(call, async (config, key, expectedVersion) =>
+        await config.delete(key, { ...expectedVersion === undefined ? {} : { expectedVersion }, signal: call.signal }))
     }
   })
 ]

@@ -1,4 +1,5 @@
 import { checkOptions, describe, withOwnBytes } from '../../base/arguments.js'
+import { checkConditions } from '../../base/conditions.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { allReady, encodeList, whenReady } from './json-codec.js'
@@ -18,6 +19,7 @@ export async function transactJson<T> (
   kv: KeyValue, codec: JsonCodec<T>, txn: Partial<Record<typeof LISTS[number], unknown>>, options: WriteOptions | undefined
 ): Promise<JsonTxnResult<T>> {
   checkOptions(txn ?? null, LISTS, 'a transaction')
+  checkConditions(txn, ['compare'], 'a transaction')
   const encoded = allReady(LISTS.map(name => () => {
     const { [name]: list = [] } = txn
     if (!Array.isArray(list)) throw new InvalidArgumentError(`${name} of a transaction must be an array, got ${describe(list)}`)

@@ -1,6 +1,7 @@
 import { ConflictError, InvalidArgumentError, NotFoundError, QuotaExceededError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { checkConditions } from '../../base/conditions.js'
 import { checkList } from '../../base/list-limits.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
@@ -125,7 +126,8 @@ export class Config {
   async delete (key: string, deleting: ConfigDeleteOptions = {}): Promise<ConfigWritten> {
     checkOptions(deleting, ['expectedVersion', 'metadata', ...WRITE], 'the options of delete')
     const { expectedVersion, metadata, ...options } = deleting
-    return await this.#writeOne({ type: 'delete', key, expectedVersion, metadata }, options)
+    const condition = 'expectedVersion' in deleting ? { expectedVersion } : {}
+    return await this.#writeOne({ type: 'delete', key, ...condition, metadata }, options)
   }
 
   /**
@@ -198,6 +200,7 @@ export class Config {
     const value = type === 'delete' ? undefined : toBytes(change.value, 'The value')
     const stored = encodeStored({ value, metadata })
     if (type === 'create') return { key, stored, check: head => { this.#checkNew(key, head) } }
+    if (type === 'delete') checkConditions(change, ['expectedVersion'], 'delete')
     const { expectedVersion } = change
     if (type === 'update' || expectedVersion !== undefined) checkInteger(expectedVersion, 1, Number.MAX_SAFE_INTEGER, 'expectedVersion')
     return { key, stored, check: head => { this.#checkAt(key, head, expectedVersion) } }

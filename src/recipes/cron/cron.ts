@@ -1,6 +1,7 @@
 import { ConflictError, InvalidArgumentError, MembershipError, NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
 import { checkBoolean, checkInteger, checkOptions, describe, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { checkConditions } from '../../base/conditions.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
@@ -299,6 +300,7 @@ function restartAfter (was: Definition, is: Definition, { restart }: JobProgress
 
 function checkUpdate (options: UpdateOptions | undefined): UpdateOptions {
   checkOptions(options, ['version', 'signal'], 'the options of a change of a job')
+  checkConditions(options, ['version'], 'a change of a job')
   const version = options?.version === undefined ? undefined : checkInteger(options.version, 1, Number.MAX_SAFE_INTEGER, 'version')
   return { ...options, version }
 }
