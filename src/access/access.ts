@@ -1,10 +1,10 @@
 import { raceSignal } from 'race-signal'
-import { NotAuthorizedError, UnavailableError } from '../errors.js'
+import { MembershipError, NotAuthorizedError, UnavailableError } from '../errors.js'
 import { LogLimit, PolicyOp } from '../wire/index.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
 import { atLeast, bestRole, decodePolicy, denyingRule, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
 import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
-import { isLimited } from './role-warning.js'
+import { describeBypass, isLimited } from './role-bypass.js'
 import { prefixAround, recipeOf, ruleAdvice, scopeAdvice } from './scopes.js'
 import { expiryOf, principalOf } from './tokens.js'
 import { showKey } from '../api/validate.js'
@@ -80,6 +80,19 @@ export class Access {
     if (!this.isAllowList) return false
     if (edit.op === PolicyOp.SET_ROLE) return isLimited(edit) && this.isAuthorized(edit.peer)
     return edit.op === PolicyOp.AUTHORIZE && this.#policy?.roles.some(rule => rule.peer === edit.peer && isLimited(rule)) === true
+  }
+
+  /**
+   * Checks an edit that changes `configuration`. Runs on the leader, because its options decide who may join.
+   *
+   * @throws MembershipError if the edit leaves its peer with a limited role that the peer can get around
+   */
+  checkRoleHolds (configuration: Configuration, edit: PolicyEdit): void {
+    // This object may still have an earlier configuration than the one that is edited.
+    const edited = new Access(this.ports)
+    edited.update(configuration)
+    const why = describeBypass(this.ports.namespace, edit, { admitsAll: edited.admitsAll, bypassesRole: edited.bypassesRole(edit) })
+    if (why !== undefined) throw new MembershipError(`The rights were not changed. ${why}`)
   }
 
   update (configuration: Configuration): void {

@@ -52,7 +52,7 @@ export interface RoleOptions extends ChangeOptions {
  * response was lost.
  */
 export interface PolicyOperations {
-  /** Allows a peer to become a member of a group with an allow-list, and to write as a client. */
+  /** Allows a peer to become a member of a group with an allow-list, and to write as a client. Refused if it has a limited role. */
   authorize: (peer: PeerId | string, options?: ChangeOptions) => Promise<void>
   /**
    * Takes a peer off the allow-list and deletes its roles. If it is a member, it is also removed from the group. Its messages are dropped
@@ -64,7 +64,8 @@ export interface PolicyOperations {
    * of an access token (`token:…`, see docs/guide/http.md) may stand in place of a peer id.
    *
    * Roles do not limit members. Without an allow-list or an admission function, the peer can join, and then read and write everything. So
-   * a limited role in such a group, or for a peer on the allow-list, causes the warning `RAFTMESH_ROLE_BYPASS`.
+   * a limited role in such a group, or for a peer on the allow-list, is refused with MembershipError. If the group has stored that role
+   * already, the call only causes the warning `RAFTMESH_ROLE_BYPASS`.
    *
    * @example
    *

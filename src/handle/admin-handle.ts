@@ -1,5 +1,5 @@
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit } from '../access/policy-edits.js'
-import { warnOfBypass, warnOfListedPeer } from '../access/role-warning.js'
+import { warnOfBypass } from '../access/role-bypass.js'
 import { traceCalls } from '../base/caller-stack.js'
 import { describe } from '../base/arguments.js'
 import { copyOf } from '../base/bytes.js'
@@ -8,18 +8,14 @@ import { InvalidArgumentError } from '../errors.js'
 import { KvHandle } from './handle.js'
 import { resolveRead } from './kv-operations.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
+import type { Bypass } from '../access/role-bypass.js'
 import type { ChangeOptions, ReadOptions, Role, RoleOptions, VoteResult } from '../api/api.js'
 import type { MemberChanges } from '../protocol/member-changes.js'
 import type { PeerId } from '@libp2p/interface'
 
 type Arguments<K extends keyof MemberChanges> = Parameters<MemberChanges[K]>
 
-export interface ChangedPolicy {
-  /** Every client is known to be able to join the group. */
-  readonly admitsAll: boolean
-  /** The peer of the edit is on the allow-list, and has a limited role. */
-  readonly bypassesRole: boolean
-}
+export type ChangedPolicy = Bypass
 
 /** The methods that a member's handle and a client offer alike, but no session. Most of them change the members or the policy. */
 export abstract class AdminHandle extends KvHandle {
@@ -57,9 +53,7 @@ export abstract class AdminHandle extends KvHandle {
 
   /** Changes the rights of a peer. The leader refuses a new role that the peer can get around, so this warns only of a stored one. */
   async #changeRights (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
-    const { admitsAll, bypassesRole } = await this.changePolicy(what, edit, options)
-    if (bypassesRole) warnOfListedPeer(this.namespace, edit.peer)
-    if (admitsAll) warnOfBypass(this.namespace, edit)
+    warnOfBypass(this.namespace, edit, await this.changePolicy(what, edit, options))
   }
 
   async cancelMerge (clusterId: string, options?: ChangeOptions): Promise<void> {

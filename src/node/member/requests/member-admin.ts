@@ -20,6 +20,7 @@ import type { Scrubber } from '../damage/scrubber.js'
 import type { Membership } from '../membership/membership.js'
 import type { GuestClient, NodeContext } from '../../context/node-context.js'
 import type { Merger } from '../../merge/merger.js'
+import type { Access } from '../../../access/access.js'
 import type { PolicyEdit } from '../../../access/policy-edits.js'
 import type { Verification } from '../../../api/api.js'
 import type { GroupHandle } from '../../../engine/index.js'
@@ -36,6 +37,7 @@ interface GroupParts { readonly scrubber: Scrubber, readonly membership: Members
 export interface MemberAdminInit extends MemberSource, LeaderCallsInit {
   readonly member: LeaderCallsInit['member']
   readonly node: LeaderCallsInit['node'] & Pick<NodeContext, 'addresses' | 'balancer' | 'pools'>
+  readonly access: Pick<Access, 'checkRoleHolds'>
   /** See {@link Merger.checkGone}. */
   readonly checkGone: Merger['checkGone']
   /** Returns a client of the members, for use while this node is not one. */
@@ -202,6 +204,7 @@ export class MemberAdmin {
       const { configuration, configurationIndex } = status
       const change = applyEdit(configuration, edit)
       if (change === undefined) return configurationIndex
+      this.init.access.checkRoleHolds(configuration, edit)
       if (change.changes.length > 0) await this.#checkSafe(group, change.changes)
       try {
         return await group.changeMembers(change.changes, { expectedIndex: expectedIndex ?? configurationIndex, policy: change.policy })
