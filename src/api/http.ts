@@ -27,9 +27,10 @@ export interface GatewayLimits {
 export interface GatewayOptions {
   /**
    * Secret of at least 32 characters. Whoever has it may do everything. Requests send it as a bearer token, and browsers on the login page.
-   * Default: none. The gateway then serves only programs and browsers on this machine.
+   * `false` lets programs and browsers on this machine in without one, and so everybody behind a proxy on it. Without the option, the
+   * gateway serves only its probes and access tokens. The value `undefined` is refused.
    */
-  secret?: string | undefined
+  secret?: string | false | undefined
   /** Namespaces to serve. Default: all that the node has joined, except those with an `encryptionKey`. */
   namespaces?: readonly string[] | undefined
   /**

@@ -60,13 +60,13 @@ export class Callers {
   constructor (private readonly init: CallersInit) {
     const { options: { secret }, self } = init
     this.#operator = { principal: self, isOperator: true, isValid: () => true }
-    this.#isSecret = secret === undefined ? undefined : matcherOf(secret)
-    this.#secretPublicPart = secret === undefined ? undefined : publicPartOf(secret)
+    this.#isSecret = typeof secret === 'string' ? matcherOf(secret) : undefined
+    this.#secretPublicPart = typeof secret === 'string' ? publicPartOf(secret) : undefined
     this.#cookie = `raftmesh-${self.slice(-12)}`
   }
 
-  /** Whether a login is needed at all. Without a secret, requests from this machine need none. */
-  get needsLogin (): boolean { return this.#isSecret !== undefined }
+  /** Whether a login is needed at all. With `secret: false`, requests from this machine need none. */
+  get needsLogin (): boolean { return this.init.options.secret !== false }
 
   /**
    * Returns who sent a request.
@@ -92,6 +92,7 @@ export class Callers {
       }
       return this.#operator
     }
+    if (this.init.options.secret === undefined) throw unauthorized(SECRET_MISSING)
     throw unauthorized(this.needsLogin ? 'Send the secret or an access token as a bearer token' : NO_SECRET)
   }
 
@@ -135,7 +136,7 @@ export class Callers {
     const failures = this.#failuresOf(client)
     if (this.#isSecret?.(credential) === true) return this.#operator
     this.#failures.set(client, failures + 1)
-    throw unauthorized(WRONG)
+    throw unauthorized(this.init.options.secret === undefined ? SECRET_MISSING : WRONG)
   }
 
   /** Tokens are looked up by their hash, so the time that this takes reveals nothing about a token. */
@@ -186,6 +187,9 @@ export function bearerOf ({ headers }: RequestHead): string | undefined {
 }
 
 const WRONG = 'The secret or access token is wrong, has expired or was revoked'
+// A plain proxy on this machine makes the request of a stranger look local.
+const SECRET_MISSING = 'The gateway has no secret, so it serves only its probes: give it one (the option secret, or --secret-file). ' +
+  'If no proxy leads to it, secret: false or --no-secret opens it to every program on its machine'
 const NO_SECRET = 'The gateway has no secret, so it serves only this machine, and no proxy: start the node with a secret'
 
 const hashOf = (id: string): string => hash('sha256', id, 'base64url')

@@ -33,7 +33,7 @@ export async function serveMetrics (node: GatewayNode, options: HttpServerOption
   if (typeof host !== 'string' || host === '') {
     throw new InvalidArgumentError('The host for metrics must be an address, such as 127.0.0.1')
   }
-  checkSecret(secret, 'The secret for metrics')
+  checkSecret(options, 'The secret for metrics')
   const { server, listen } = await createBareServer(options, TIMEOUTS)
   server.on('request', listenerOf(scraperOf(node), secret))
   const shared = processLimit()
@@ -54,8 +54,8 @@ function scraperOf (node: GatewayNode): () => Promise<Buffer> {
   return async () => await (reading ??= read().finally(() => { reading = undefined }))
 }
 
-function listenerOf (scrape: () => Promise<Buffer>, secret: string | undefined): RequestListener {
-  const isAllowed = secret === undefined ? () => true : matcherOf(secret)
+function listenerOf (scrape: () => Promise<Buffer>, secret: HttpServerOptions['secret']): RequestListener {
+  const isAllowed = typeof secret === 'string' ? matcherOf(secret) : () => true
   return (request, response) => {
     const send = (status: number, body: string | Buffer, headers = {}): void => {
       response.writeHead(status, {

@@ -13,7 +13,8 @@ type NamespaceLimit = Extract<keyof GatewayLimits, `namespace${string}`>
 
 /** The checked options of a gateway, with all defaults. */
 export interface ResolvedGatewayOptions {
-  readonly secret: string | undefined
+  /** False opens the API to this machine. Undefined opens it only to access tokens. */
+  readonly secret: string | false | undefined
   readonly namespaces: readonly string[] | undefined
   readonly pools: readonly string[] | undefined
   readonly admin: boolean
@@ -29,7 +30,10 @@ export const GATEWAY_OPTIONS = ['secret', 'namespaces', 'pools', 'admin', 'proxi
 export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGatewayOptions {
   checkOptions(options, GATEWAY_OPTIONS, 'the options of gateway')
   const { secret, namespaces, pools, limits } = options
-  checkSecret(secret, 'The secret of the gateway')
+  checkSecret(options, 'The secret of the gateway')
+  if (secret === undefined && options.admin === true) {
+    throw new InvalidArgumentError('A gateway with admin: true needs a secret, or secret: false if no proxy leads to it')
+  }
   checkNames(namespaces, 'namespaces')
   checkNames(pools, 'pools')
   const known = ['body', 'requests', 'streams', 'failedLogins', 'namespaceRequests', 'namespaceStreams', 'namespaceBytes', 'namespaceRate']
@@ -42,7 +46,7 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
     secret,
     namespaces,
     pools: pools ?? (namespaces === undefined ? undefined : []),
-    admin: checkBoolean(options.admin, secret !== undefined, 'admin'),
+    admin: checkBoolean(options.admin, typeof secret === 'string', 'admin'),
     proxies: parseProxies(options.proxies ?? []),
     dashboard: checkBoolean(options.dashboard, true, 'dashboard'),
     limits: {

@@ -1,18 +1,21 @@
 import { hash, timingSafeEqual } from 'node:crypto'
-import { warnIfBlank } from '../base/warn.js'
 import { InvalidArgumentError } from '../errors.js'
 import { rememberSecret } from '../secrets.js'
 
 const MIN_SECRET = 32
 
 /** Checks the option `secret` of a server. The messages begin with `subject`. */
-export function checkSecret (secret: string | undefined, subject: string): void {
-  if (secret !== undefined && (typeof secret !== 'string' || secret.length < MIN_SECRET)) {
+export function checkSecret (options: { readonly secret?: string | false | undefined }, subject: string): void {
+  const { secret } = options
+  if (!('secret' in options) || secret === false) return
+  if (secret === undefined) {
+    throw new InvalidArgumentError(`${subject} is undefined: set the variable that should hold it, or pass secret: false for none`)
+  }
+  if (typeof secret !== 'string' || secret.trim().length < MIN_SECRET) {
     throw new InvalidArgumentError(`${subject} must have at least ${MIN_SECRET} characters: ` +
       'create one with "raftmesh keygen" or "openssl rand -base64 32"')
   }
   rememberSecret(secret)
-  warnIfBlank(secret, subject)
 }
 
 /** Returns a function that compares a credential with the secret. Its duration tells nothing about the secret. */

@@ -92,7 +92,7 @@ function checkIsObject (given: unknown): void {
 function checkExposure (host: string, hasTls: boolean, { secret, proxies = [] }: GatewayOptions): void {
   if (host === 'localhost' || isLoopbackAddress(host)) return
   const where = `HTTP on ${host} can be reached from other machines`
-  if (secret === undefined) throw new InvalidArgumentError(`${where}: set a secret, or listen on 127.0.0.1`)
+  if (typeof secret !== 'string') throw new InvalidArgumentError(`${where}: set a secret, or listen on 127.0.0.1`)
   if (!hasTls && proxies.length === 0) {
     throw new InvalidArgumentError(`${where}, and they would send the secret unencrypted: ` +
       'set a TLS certificate, or name the reverse proxy that speaks TLS')

@@ -92,7 +92,7 @@ describe('advice', () => {
     ['node/member/membership/split-warning.ts', 'groups are named', 'option clusterId'],
     ['node/merge/merger.ts', 'was not cancelled', 'option clusterId'],
     ['offline/recover.ts', 'has not served since', 'start this node once with --cluster'],
-    ['access/role-warning.ts', 'has no allow-list', 'needs a key or a list of founders'],
+    ['access/role-bypass.ts', 'has no allow-list', 'needs a key or a list of founders'],
     ['cli/commands/queue-results.ts', 'before the push', 'with --count or --age'],
     ['wire/link/snapshot-sender.ts', 'over the frame limit', 'limits.frameBytes']
   ])('of %s about "%s" says "%s"', (path, phrase, advice) => { expect(messageIn(path, phrase)).toContain(advice) })

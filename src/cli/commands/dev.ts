@@ -58,8 +58,9 @@ async function runDev (parsed: Parsed, { signal: stop, output }: RunContext): Pr
 /** Everything runs on this machine and is thrown away, so the dashboard may also change members. */
 async function serve (node: RaftNode, port: number | undefined): Promise<HttpServer> {
   const { serveHttp } = await import('../../gateway/index.js')
-  if (port !== undefined) return await serveHttp(node, { port, admin: true })
-  return await serveHttp(node, { port: DEFAULT_PORT, admin: true }).catch(async () => await serveHttp(node, { admin: true }))
+  const open = { secret: false, admin: true } as const
+  if (port !== undefined) return await serveHttp(node, { ...open, port })
+  return await serveHttp(node, { ...open, port: DEFAULT_PORT }).catch(async () => await serveHttp(node, open))
 }
 
 type Sample = (clusters: readonly Cluster[], signal: AbortSignal) => Promise<void>

@@ -16,7 +16,7 @@ export async function httpServerOptions (parsed: Parsed, namespaces: readonly st
   const served = servedOf(parsed, pool === undefined ? namespaces : [...namespaces, pool])
   return {
     ...parseAddress(at, '--http'),
-    secret: await secretOf(parsed, 'secret-file', 'RAFTMESH_SECRET_FILE') ?? (process.env['RAFTMESH_SECRET'] || undefined),
+    ...await gatewaySecretOf(parsed),
     ...await tlsOf(parsed),
     proxies: parsed.list('http-proxy'),
     namespaces: served.filter(name => name !== pool),
@@ -40,7 +40,7 @@ export async function metricsServerOptions (parsed: Parsed, http?: HttpServerOpt
     throw new UsageError('--metrics-secret-file has the secret of the HTTP API, which allows writes: create another one', 'start')
   }
   const { tls, tlsFiles } = http ?? await tlsOf(parsed)
-  return { ...parseAddress(at, '--metrics'), secret, tls, tlsFiles }
+  return { ...parseAddress(at, '--metrics'), ...secret === undefined ? {} : { secret }, tls, tlsFiles }
 }
 
 function parseAddress (text: string, flag: string): { host: string, port: number } {
@@ -61,6 +61,17 @@ function servedOf (parsed: Parsed, namespaces: readonly string[]): readonly stri
       'because HTTP clients do not need the key', 'start')
   }
   return named.length > 0 ? named : namespaces
+}
+
+async function gatewaySecretOf (parsed: Parsed): Promise<Pick<HttpServerOptions, 'secret'>> {
+  const secret = await secretOf(parsed, 'secret-file', 'RAFTMESH_SECRET_FILE') ?? (process.env['RAFTMESH_SECRET'] || undefined)
+  if (parsed.flag('no-secret')) {
+    if (secret === undefined) return { secret: false }
+    throw new UsageError('--no-secret contradicts --secret-file or RAFTMESH_SECRET: leave one out', 'start')
+  }
+  if (secret !== undefined) return { secret }
+  if (parsed.flag('http-admin')) throw new UsageError('--http-admin needs --secret-file, or --no-secret if no proxy leads here', 'start')
+  return {}
 }
 
 async function secretOf (parsed: Parsed, option: string, variable: string): Promise<string | undefined> {
@@ -107,9 +118,10 @@ async function warnIfOpen (path: string, what: string): Promise<void> {
 export const httpOptions = {
   http: {
     type: 'string', value: 'ADDRESS:PORT',
-    help: 'serve the HTTP API and the dashboard there, such as 127.0.0.1:8080 (other addresses need a secret and TLS)'
+    help: 'serve the probes there, such as 127.0.0.1:8080, and with a secret the HTTP API and the dashboard (other addresses need TLS)'
   },
   'secret-file': { type: 'string', value: 'FILE', help: 'file with the secret that HTTP clients need (or set RAFTMESH_SECRET)' },
+  'no-secret': { type: 'boolean', help: 'open the HTTP API to every program on this machine, and so to everybody behind a proxy on it' },
   'http-cert': { type: 'string', value: 'FILE', help: 'serve HTTPS with this certificate (PEM); a renewed one is used without a restart' },
   'http-key': { type: 'string', value: 'FILE', help: 'private key of the certificate (PEM)' },
   'http-proxy': {
@@ -129,7 +141,7 @@ export const httpOptions = {
   'http-namespace-rate': {
     type: 'string', value: 'N', least: 1, help: 'requests per second from the access tokens of one namespace (default: no limit)'
   },
-  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even without a secret' },
+  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even with --no-secret' },
   metrics: {
     type: 'string', value: 'ADDRESS:PORT',
     help: 'serve only /metrics there, for all namespaces and pools, such as 0.0.0.0:9464 (HTTPS with --http-cert)'

@@ -1,7 +1,14 @@
 /** Requests to the gateway. All paths are relative, so the dashboard also works under a path of another server. */
 
 /** The session has ended, or there is none yet. */
-export class LoginNeeded extends Error {}
+export class LoginNeeded extends Error {
+  /** `reason` is the gateway's message. */
+  constructor (reason = '') {
+    super('Log in first')
+    /** Says how to give the gateway a secret, if it has none. */
+    this.advice = reason.startsWith('The gateway has no secret') ? reason : undefined
+  }
+}
 
 export class NotFound extends Error {}
 
@@ -20,7 +27,7 @@ export async function request (path, { method = 'GET', query = {}, body, headers
     headers: { Accept: 'application/json', ...headers },
     body: body === undefined || typeof body === 'string' || body instanceof Uint8Array ? body : JSON.stringify(body)
   })
-  if (response.status === 401) throw new LoginNeeded('Log in first')
+  if (response.status === 401) throw new LoginNeeded((/json/.test(response.headers.get('content-type')) ? await response.json() : {}).error?.message)
   if (response.status === 204) return undefined
   const result = await response.json()
   const Failure = response.status === 404 ? NotFound : result.error?.name === 'NotAuthorizedError' ? NotAuthorized : Error

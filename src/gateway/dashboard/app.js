@@ -113,7 +113,7 @@ function openPage () {
   draw()
 }
 
-function showLogin () {
+function showLogin (advice = 'Use the secret of this gateway, or an access token.') {
   app.page?.leave?.()
   app.page = undefined
   byId('pages').replaceChildren()
@@ -128,7 +128,7 @@ function showLogin () {
     })
   },
   el('h1', null, 'Log in'),
-  el('p', { class: 'note' }, 'Use the secret of this gateway, or an access token.'),
+  el('p', { class: 'note' }, advice),
   el('label', null, 'Secret', el('input', { id: 'secret', type: 'password', required: true, autocomplete: 'current-password' })),
   el('button', { class: 'primary' }, 'Log in')))
   byId('secret').focus()
@@ -141,7 +141,7 @@ async function begin () {
     status = await request('status')
   } catch (error) {
     if (!(error instanceof LoginNeeded)) throw error
-    showLogin()
+    showLogin(error.advice)
     return
   }
   app.isAdmin = status.admin
