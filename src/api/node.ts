@@ -419,9 +419,11 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
 export interface RelayOptions {
   /**
    * The relay serves only peers that have one of these keys. Default: the keys of the namespaces that this node has joined. Without any
-   * key, it serves everybody.
+   * key, it serves nobody. The value `undefined` is refused.
    */
   encryptionKey?: Secret | KeyRingInit | KeyRing | undefined
+  /** Serve everybody who can connect, with any amount of data. Default false. */
+  open?: boolean | undefined
   /** Maximum number of connections that the relay carries at the same time. Default 1,024. */
   maxCircuits?: number | undefined
   /** Maximum number of nodes that can be dialed through the relay. Default 256. */

@@ -5,7 +5,7 @@ import { pbStream } from '@libp2p/utils'
 import { decode as decodeMultihash } from 'multiformats/hashes/digest'
 import { limited } from '../../base/async/signals.js'
 import { asError } from '../../errors.js'
-import { isLoopback } from '../peers/addresses.js'
+import { RELAY_ADVICE } from '../../api/relay.js'
 import { HOP_PROTOCOL, isDirect, MAX_CIRCUIT_STREAMS, MAX_MESSAGE_BYTES, REQUEST_MS, STOP_PROTOCOL, withComponents } from './circuit.js'
 import { KEY_PROTOCOL, KeyChecker, keysOf } from './key-proofs.js'
 import { HopMessage, Status, StopMessage } from './pb/circuit.js'
@@ -37,8 +37,6 @@ export class RelayServer {
   readonly #reserved = new Map<string, Connection>()
   /** Connections on which a request was served, and whether they failed the last review. */
   readonly #served = new Map<Connection, boolean>()
-  /** Stays true when the last namespace with a key closes, so that the relay never opens to strangers. */
-  #needsKey = false
   #timer: Timer | undefined
   readonly #counts = { circuits: 0, bytes: 0, refusedForKey: 0, refusedAtLimit: 0 }
 
@@ -74,13 +72,18 @@ export class RelayServer {
 
   /** Returns the keys of which a peer must prove one, or undefined if everybody is served. */
   #keys (): ReadonlyMap<string, EncryptionKey> | undefined {
-    const keys = keysOf(this.options.keys === undefined ? this.context.keys().joined : [this.options.keys])
-    this.#needsKey ||= keys.size > 0
-    return this.#needsKey ? keys : undefined
+    const { isOpen, keys } = this.options
+    return isOpen ? undefined : keysOf(keys === undefined ? this.context.keys().joined : [keys])
   }
 
   readonly #onHop = async (stream: Stream, connection: Connection): Promise<void> => {
     const { clock, signal: stopping } = this.context
+    if (this.#keys()?.size === 0) {
+      this.#counts.refusedForKey++
+      // The node may be about to join its namespace. A status would tell the peer that its own key is wrong.
+      stream.abort(new Error('this relay has no key'))
+      return
+    }
     const messages = pbStream(stream, FRAMING)
     await limited(clock, REQUEST_MS, stopping, async signal => {
       const request = await messages.read(HopMessage, { signal })
@@ -186,18 +189,13 @@ export class RelayServer {
     this.#stock.reservations.delete(remotePeer)
   }
 
-  /** Ends the service for peers that came before the relay had a key, or whose key it has dropped. Warns if it has no key. */
+  /** Ends the service for peers whose key the relay has dropped. Warns if peers need it and it has no key. */
   readonly #review = (): void => {
-    const { components, clock, warnOnce } = this.context
+    const { clock, warnOnce } = this.context
     this.#timer = clock.setTimer(REVIEW_MS, this.#review)
     const keys = this.#keys()
-    if (keys === undefined) {
-      const reachable = components.addressManager.getListenAddrs().find(address => !isLoopback(address))
-      if (reachable === undefined) return
-      warnOnce('open', `Everybody who can connect to ${reachable.toString()} may send any amount of data through this relay. Outside a ` +
-        'closed network, give it the key of its users as relay.encryptionKey or --key-file ("raftmesh keygen" makes one)')
-      return
-    }
+    if (keys === undefined) return
+    if (keys.size === 0 && this.#counts.refusedForKey > 0) warnOnce('no key', `This relay has no key, so it serves nobody: ${RELAY_ADVICE}`)
     for (const [connection, hasFailed] of this.#served) {
       const fails = !this.#checker.hasProved(connection, keys)
       if (fails && hasFailed) connection.abort(new Error('the peer has no key of this relay'))

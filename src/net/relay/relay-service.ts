@@ -27,7 +27,7 @@ export interface RelayServiceInit {
   readonly isBootstrap: (peer: string) => boolean
   readonly keys: RelayContext['keys']
   readonly log: Logger
-  readonly warn: (message: string, subject: string) => void
+  readonly warn: (message: string) => void
 }
 
 interface Running {
@@ -120,6 +120,6 @@ export class RelayService implements Startable {
   readonly #warnOnce = (subject: string, message: string): void => {
     if (this.#warned.has(subject) || this.#warned.size >= MAX_WARNINGS) return
     this.#warned.add(subject)
-    this.init.warn(message, subject)
+    this.init.warn(message)
   }
 }

@@ -25,7 +25,6 @@ const CODES = {
   backup: 'RAFTMESH_BACKUP_FAILED',
   rival: 'RAFTMESH_BACKUP_RIVAL',
   relay: 'RAFTMESH_RELAY',
-  openRelay: 'RAFTMESH_OPEN_RELAY',
   stop: 'RAFTMESH_SLOW_STOP',
   late: 'RAFTMESH_LATE',
   dht: 'RAFTMESH_DHT',
