@@ -1,8 +1,10 @@
-import { stat } from 'node:fs/promises'
+import { access, constants, realpath, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 
 const OTHERS = 0o077
 const GROUP_READ = 0o040
+const WORLD_READ = 0o004
+const WORLD_SEARCH = 0o001
 
 /**
  * Describes the problem if other users of this machine can read or change `path`, with the command that fixes it. Returns undefined if they
@@ -13,6 +15,16 @@ export async function openToOthers (path: string): Promise<string | undefined> {
   const mode = (await stat(path)).mode & 0o777
   if ((mode & OTHERS) === 0 || ((mode & OTHERS) === GROUP_READ && isCredential(path))) return undefined
   return `${path} is open to other users of this machine (mode ${mode.toString(8)}): run chmod -R go-rwx '${path}'`
+}
+
+/** Returns whether every user of this machine can read a file that this process may write, and so could protect. */
+export async function isOwnPublicFile (path: string): Promise<boolean> {
+  const file = await stat(path)
+  if (process.platform === 'win32' || !file.isFile() || (file.mode & WORLD_READ) === 0) return false
+  for (let at = await realpath(path); at !== dirname(at); at = dirname(at)) {
+    if (((await stat(dirname(at))).mode & WORLD_SEARCH) === 0) return false
+  }
+  return await access(path, constants.W_OK).then(() => true, () => false)
 }
 
 /**

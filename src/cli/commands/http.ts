@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../../errors.js'
-import { openToOthers } from '../../base/owner-only.js'
+import { isOwnPublicFile, openToOthers } from '../../base/owner-only.js'
 import { tryDecodeText } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
 import { UsageError } from '../usage-error.js'
@@ -81,7 +81,7 @@ async function secretOf (parsed: Parsed, option: string, variable: string): Prom
   const secret = (await readText(path, 'the secret in')).trim()
   // An empty file must not start a gateway that is open to everyone on this machine.
   if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --${option}`)
-  await warnIfOpen(path, 'secret')
+  await checkPrivate(path, 'secret')
   return secret
 }
 
@@ -92,7 +92,7 @@ async function tlsOf (parsed: Parsed): Promise<Pick<HttpServerOptions, 'tls' | '
   refuseSecretAsPath(cert, '--http-cert or RAFTMESH_HTTP_CERT')
   refuseSecretAsPath(key, '--http-key or RAFTMESH_HTTP_KEY')
   const tls = { cert: await readPem(cert, 'certificate'), key: await readPem(key, 'private key') }
-  await warnIfOpen(key, 'private key')
+  await checkPrivate(key, 'private key')
   // A pipe can be read only once.
   const areFiles = (await Promise.all([stat(cert), stat(key)])).every(file => file.isFile())
   return areFiles ? { tlsFiles: { cert, key } } : { tls }
@@ -107,11 +107,13 @@ async function readPem (path: string, what: string): Promise<string | Buffer> {
   return text ?? bytes
 }
 
-/** Only warns, because Docker and Kubernetes mount secrets readable for everybody in the container. */
-async function warnIfOpen (path: string, what: string): Promise<void> {
+/** A read-only file only gets a warning, because Docker and Kubernetes mount secrets so, readable for everybody in the container. */
+async function checkPrivate (path: string, what: string): Promise<void> {
   const problem = await openToOthers(path)
   if (problem === undefined) return
-  warnOnce('RAFTMESH_OPEN_FILE', `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`)
+  const message = `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`
+  if (await isOwnPublicFile(path)) throw new InvalidArgumentError(message)
+  warnOnce('RAFTMESH_OPEN_FILE', message)
 }
 
 /** Options of `start` for the HTTP gateway and the metrics. */
