@@ -21,7 +21,8 @@ const methods: MemberMethods = {
     }], options)
   },
   // Imported late, so that the other parts measure the memory of a node without a gateway.
-  serveHttp: async options => url ??= (await (await import('../../src/gateway/index.js')).serveHttp(node(), options)).url,
+  serveHttp: async options =>
+    url ??= (await (await import('../../src/gateway/index.js')).serveHttp(node(), { ...options, secret: false })).url,
   startLoopDelay: async () => { endLoopDelay = watchLoopDelay() },
   endLoopDelay: async () => {
     if (endLoopDelay === undefined) throw new Error('The event loop is not being watched: call startLoopDelay first')

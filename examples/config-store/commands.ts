@@ -65,7 +65,10 @@ export function toChange (command: ConfigCommand): ConfigChange {
   const { key } = splitKey(command.key)
   const { updatedByUserId = '' } = command
   const metadata = { updatedByUserId, updatedAt: new Date().toISOString() }
-  if (command.type === 'DELETE_CONFIG') return { type: 'delete', key, expectedVersion: command.expectedVersion, metadata }
+  if (command.type === 'DELETE_CONFIG') {
+    const { expectedVersion } = command
+    return { type: 'delete', key, ...expectedVersion === undefined ? {} : { expectedVersion }, metadata }
+  }
   const written = { key, value: JSON.stringify(command.content), metadata: { ...metadata, schemaId: command.schemaId ?? '' } }
   return command.type === 'CREATE_CONFIG'
     ? { type: 'create', ...written }

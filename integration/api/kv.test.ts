@@ -2,22 +2,24 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { CompactedError, ConflictError, createNode, NotAuthorizedError } from '../../src/index.js'
-import type { Client, RaftNode, Watch, WatchEvent } from '../../src/index.js'
+import type { Client, JoinOptions, RaftNode, Watch, WatchEvent } from '../../src/index.js'
 
 const NS = '/raft/kv'
-const options = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } } as const
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 const limit = (): { signal: AbortSignal } => ({ signal: AbortSignal.timeout(60_000) })
 
 let mesh: Mesh
+let options: JoinOptions
 let outsiders: RaftNode[]
 let clients: Client[]
 
 beforeAll(async () => {
   mesh = await Mesh.create({ prefix: 'raftmesh-kv-' })
   await mesh.startAll(['a', 'b', 'c'])
+  options = { preset: 'local', admission: 'allow-list', bootstrap: { mode: 'founders', founders: mesh.nodes.map(node => node.peer) } }
   await mesh.joinAll(NS, options)
-  await mesh.leader(NS)
+  await (await mesh.leader(NS)).call('setRole', { namespace: NS, peer: '*', role: 'write' })
+  await Promise.all(mesh.nodes.map(async node => await node.call('barrier', { namespace: NS, timeoutMs: 20_000 })))
   outsiders = await Promise.all([1, 2].map(async () => await createNode({ bootstrap: mesh.nodes.map(node => node.address) })))
   clients = outsiders.map(node => node.client(NS))
 })

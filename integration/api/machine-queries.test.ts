@@ -40,7 +40,7 @@ let handles: Array<Cluster | Client>
 beforeAll(async () => {
   const join = (): object => {
     const machine = new Twins()
-    return { machine, query: machine.query, encryptionKey }
+    return { machine, query: machine.query, encryptionKey, admission: () => true }
   }
   mesh = await testMesh({ join })
   client = await mesh.client({ encryptionKey })

@@ -99,12 +99,12 @@ describe('a node in a child process', () => {
   })
 
   it('serves HTTP from the child', async () => {
-    await using server = await node.serveHttp({ port: 0 })
+    await using server = await node.serveHttp({ secret: false, port: 0 })
     expect((await fetch(`${server.url}/health`)).status).toBe(200)
   })
 
   it('has metrics of the queues that the application uses', async () => {
-    await using server = await node.serveHttp({ port: 0, namespaces: [NS] })
+    await using server = await node.serveHttp({ secret: false, port: 0, namespaces: [NS] })
     const queue = cluster.queue('measured')
     await queue.push('a')
     expect(await queue.counts()).toMatchObject({ ready: 1 })

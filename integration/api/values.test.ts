@@ -77,7 +77,7 @@ describe('a running node', () => {
     address = `127.0.0.1:${node.addresses()[0]?.getComponents()[1]?.value}`
     cluster = await node.join(NS, { bootstrap: { mode: 'force' }, timeouts: { request: '1m' } })
     await cluster.set('key', 'value')
-    server = await serveHttp(node)
+    server = await serveHttp(node, { secret: false })
   })
   afterAll(async () => {
     await server.close()

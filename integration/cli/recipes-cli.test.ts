@@ -209,9 +209,10 @@ describe('raftmesh for keys', () => {
   })
 
   it('sets roles and shows them', async () => {
-    await type(['role', NS, '*', 'read', '--prefix', 'public/'])
-    expect(await type(['policy', NS])).toMatch(/\* +read +public\/…/)
-    await type(['role', NS, '*', 'default', '--prefix', 'public/'])
+    const token = `token:ci.zzzzzz.${'a'.repeat(43)}`
+    await type(['role', NS, token, 'read', '--prefix', 'public/'])
+    expect(await type(['policy', NS])).toMatch(/token:ci\S+ +read +public\/…/)
+    await type(['role', NS, token, 'default', '--prefix', 'public/'])
     expect(JSON.parse(await type(['policy', NS, '--json']))).toMatchObject({ roles: [] })
   })
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { temporaryDirectory } from '../../test/storage/support.js'
 import { CliNode, runCli } from '../support/cli-process.js'
 
-const OPENS = ['--namespace', '/raft/mail', '--namespace', '/raft/shop', '--pool', '/raft/tenants', '--expect', '3', '--http', '127.0.0.1:0']
+const OPENS = ['--namespace', '/raft/mail', '--namespace', '/raft/shop', '--pool', '/raft/tenants', '--expect', '3', '--http', '127.0.0.1:0', '--no-secret']
 
 it('`raftmesh start` waits only for the namespaces and pools that are not --optional', async () => {
   const node = new CliNode(join(await temporaryDirectory(), 'a'), [...OPENS, '--optional', '/raft/mail', '--optional', '/raft/tenants'])

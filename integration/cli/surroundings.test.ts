@@ -39,7 +39,7 @@ it('serves a renewed certificate, and keeps the old one beside files that do not
   }
   await Promise.all([make('old'), make('new'), make('rsa', ['rsa:2048'])])
   const [cert, key] = [at('old.pem'), at('old.key')]
-  const node = new CliNode(at('a'), [...ALONE, '--http', '127.0.0.1:0', '--http-cert', cert, '--http-key', key])
+  const node = new CliNode(at('a'), [...ALONE, '--http', '127.0.0.1:0', '--no-secret', '--http-cert', cert, '--http-key', key])
   try {
     const { port } = new URL(String((await node.until(({ event }) => event === 'http')).url))
     const served = async (): Promise<string> => {
@@ -68,7 +68,7 @@ it('serves a renewed certificate, and keeps the old one beside files that do not
 
 it('lets a program put its item back for later, also over HTTP, and explains mistakes in the words of their readers', async () => {
   const directory = await temporaryDirectory()
-  const node = new CliNode(join(directory, 'a'), [...ALONE, '--http', '127.0.0.1:0'])
+  const node = new CliNode(join(directory, 'a'), [...ALONE, '--http', '127.0.0.1:0', '--no-secret'])
   const { url } = await node.until(({ event }) => event === 'http')
   const send = async (path: string, body?: object): Promise<Record<string, unknown>> => {
     const init = body && { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }

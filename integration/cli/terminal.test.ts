@@ -24,7 +24,7 @@ let lease: number
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-terminal-'))
   node = await createNode({ dataDir: join(directory, 'node'), logger: { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() } })
-  const cluster = await node.join(NS, { preset: 'local', bootstrap: { mode: 'force' } })
+  const cluster = await node.join(NS, { preset: 'local', bootstrap: { mode: 'force' }, admission: () => true })
   lease = (await cluster.leases.grant({ ttl: 600_000 })).id
   await cluster.set(TEXT, TEXT, { lease })
   await cluster.queue('mail').push(TEXT, { id: TEXT })

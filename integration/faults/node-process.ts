@@ -76,7 +76,7 @@ const methods: FaultNodeMethods = {
   },
   serveHttp: async () => {
     if (node === undefined) throw new Error('The node has not been started')
-    return (await ('pid' in node ? node.serveHttp() : serveHttp(node))).url
+    return (await ('pid' in node ? node.serveHttp({ secret: false }) : serveHttp(node, { secret: false }))).url
   },
   visit: async ({ namespace, options }) => {
     if (node === undefined) throw new Error('The node has not been started')

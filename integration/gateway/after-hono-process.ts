@@ -11,7 +11,7 @@ const { gateway } = await import('../../src/gateway/index.js')
 
 const nodes = await LocalNodes.start(['a'])
 await (await nodes.all[0].join('/raft/hono', { bootstrap: { mode: 'force' } })).waitForLeader()
-const web = gateway(nodes.all[0])
+const web = gateway(nodes.all[0], { secret: false })
 for (const [kind, mount] of Object.entries(mounts)) {
   const server = await listen(mount(web, ''))
   const http = new HttpCaller(() => [server.url], '')

@@ -78,7 +78,7 @@ it('accepts a time with a space and a short offset', async () => {
 })
 
 it('does not claim that a push cannot create its queue', async () => {
-  await using server = await serveHttp(node)
+  await using server = await serveHttp(node, { secret: false })
   const response = await fetch(`${server.url}/v1/queues/new`, { method: 'POST', headers: { 'If-None-Match': '*' }, body: 'item' })
   expect([response.status, await response.text()]).toEqual([412, expect.stringContaining('does not support If-None-Match')])
 })
@@ -183,7 +183,7 @@ describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (ki
     const text = await http.raw(routes.map(({ method, url }) => message(`${method} ${url}`, 'hOST: localhost\r\n')).join('') + message('GET /health', LAST))
     expect(statusesOf(text)).toEqual([...routes.map(() => 400), 200])
     expect(text.match(/more than one Host/g)).toHaveLength(routes.length)
-    await using open = gateway(node)
+    await using open = gateway(node, { secret: false })
     await using other = await listen(mount(open, ''))
     const ask = async (host: string): Promise<number[]> => {
       return statusesOf(await new HttpCaller(() => [other.url], '').raw(`GET http://${host}/v1/status HTTP/1.1\r\nHost: localhost\r\n${LAST}\r\n`))
@@ -197,7 +197,7 @@ describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (ki
 })
 
 it('takes an empty parameter of a read as absent, and a wrong one as an error', async () => {
-  await using server = await serveHttp(node)
+  await using server = await serveHttp(node, { secret: false })
   const status = async (query: string): Promise<number> => (await fetch(`${server.url}/v1/events?${query}`)).status
   expect([await status('after='), await status('after=x')]).toEqual([200, 400])
 })

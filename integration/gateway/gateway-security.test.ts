@@ -42,7 +42,7 @@ beforeAll(async () => {
   node = await createNode({ dataDir: join(directory, 'a'), listen: ['/ip4/127.0.0.1/tcp/0'] })
   await joinAlone(NS)
   server = await serveHttp(node, { secret: SECRET, limits: { body: 2 << 20 } })
-  open = await serveHttp(node, { limits: { body: 1_000 } })
+  open = await serveHttp(node, { secret: false, limits: { body: 1_000 } })
 })
 afterAll(async () => {
   await server.close()
@@ -248,7 +248,7 @@ describe('a server on an address that others can reach', () => {
 
 describe('the handler', () => {
   it('mounts in a server of the program', async () => {
-    await using web = gateway(node)
+    await using web = gateway(node, { secret: false })
     const own = createServer((request, response) => {
       if (request.url?.startsWith('/raft') === true) {
         // As Express does it.

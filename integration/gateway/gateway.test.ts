@@ -214,7 +214,7 @@ describe('members', () => {
     expect(await http.status('/v1/leader', { method: 'POST', body: { peer: next } })).toBe(204)
     await expect.poll(async () => (await http.json('/v1/members') as { members: Array<{ peer: string, leader: boolean }> }).members.find(({ leader }) => leader)?.peer, wait).toBe(next)
     expect(await http.status(`/v1/members/${next ?? ''}`, { method: 'DELETE' })).toBe(409)
-    await using plain = await serveHttp(nodes[0] as RaftNode)
+    await using plain = await serveHttp(nodes[0] as RaftNode, { secret: false })
     expect((await fetch(`${plain.url}/v1/leader`, { method: 'POST' })).status).toBe(403)
   })
 })

@@ -15,9 +15,9 @@ describe.each(KINDS)('the gateway of %s', kind => {
     await using nodes = await Nodes.create()
     const node = await nodes.add(kind, 'a')
     await (await node.join(NAMESPACE, ALONE)).waitForLeader()
-    await using web = gateway(node)
+    await using web = gateway(node, { secret: false })
     await using mounted = await listen(web.listener)
-    let { url } = where === 'its own' ? await node.serveHttp() : mounted
+    let { url } = where === 'its own' ? await node.serveHttp({ secret: false }) : mounted
     const post = async (path: string, body: object): Promise<Response> =>
       await fetch(url + path, { method: 'POST', body: JSON.stringify({ wait: '55s', ...body }) })
     const lock = async (): Promise<unknown> => await (await fetch(`${url}/v1/locks/l`)).json()
@@ -29,7 +29,7 @@ describe.each(KINDS)('the gateway of %s', kind => {
     expect.soft((await waits).map(({ status }) => status)).toEqual([503, 503])
     const next = await nodes.add('createNode', 'a')
     await (await next.join(NAMESPACE)).waitForLeader()
-    url = (await next.serveHttp()).url
+    url = (await next.serveHttp({ secret: false })).url
     expect(await lock()).toMatchObject({ holder: { token }, waiting: 0 })
   })
 })
@@ -59,7 +59,7 @@ it('a node that was paused drops the writes of clients that have left, and execu
   const node = await nodes.add('createNode', 'a')
   const cluster = await node.join(NAMESPACE, ALONE)
   await cluster.waitForLeader()
-  const { url } = await node.serveHttp()
+  const { url } = await node.serveHttp({ secret: false })
   const prepare = async (key: string): Promise<() => Socket> => {
     const socket = connect(Number(new URL(url).port), '127.0.0.1')
     await once(socket, 'connect')

@@ -24,7 +24,7 @@ describe.each(KINDS)('the handles of %s', kind => {
   beforeAll(async () => {
     nodes = await Nodes.create()
     member = await nodes.add(kind, 'a')
-    cluster = await member.join(NS, ALONE)
+    cluster = await member.join(NS, { ...ALONE, admission: () => true })
     outsider = await nodes.add(kind, 'b', { dataDir: undefined })
     client = outsider.client(NS)
   })

@@ -136,7 +136,7 @@ describe('clients', () => {
   let leader: Cluster
   let peer: string
   beforeAll(async () => {
-    clusters = await found(NS)
+    clusters = await found(NS, { admission: () => true })
     leader = await leaderOf(clusters)
     peer = nodes[3].peerId.toString()
   }, 60_000)
@@ -182,7 +182,7 @@ describe('clients', () => {
     await client.setRole('*', 'default')
     expect((await client.policy()).roles.map(({ role }) => role)).not.toContain(undefined)
     expect(leader.policy().roles.filter(rule => rule.peer === '*')).toEqual([])
-    for (const prefix of ['', 'app/', 'app/own/', 'app/secret/']) await leader.setRole(peer, 'default', { prefix })
+    for (const prefix of [new Uint8Array(0), 'app/', 'app/own/', 'app/secret/']) await leader.setRole(peer, 'default', { prefix })
     expect(leader.policy().roles).toEqual([])
   })
 

@@ -20,7 +20,7 @@ const http = new HttpCaller(() => servers.map(({ url }) => url), SECRET)
 
 beforeAll(async () => {
   nodes = await LocalNodes.start(['a', 'b', 'c'])
-  clusters = await Promise.all(nodes.all.map(async node => await node.join(NS, { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })))
+  clusters = await Promise.all(nodes.all.map(async node => await node.join(NS, { preset: 'local', bootstrap: { mode: 'expect', expect: 3 }, admission: () => true })))
   await Promise.all(clusters.map(async cluster => await cluster.waitForLeader({ signal: AbortSignal.timeout(60_000) })))
   servers = await Promise.all(nodes.all.map(async node => await serveHttp(node, { secret: SECRET })))
 })

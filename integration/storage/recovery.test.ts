@@ -62,7 +62,7 @@ async function until (cluster: Cluster, holds: () => boolean): Promise<void> {
 describe('a backup', () => {
   it('taken under load and restored elsewhere equals the source as of its revision', async () => {
     const node = await start('source')
-    const cluster = await node.join(NS, alone)
+    const cluster = await node.join(NS, { ...alone, admission: () => true })
     await cluster.waitForLeader(soon())
     await cluster.batch(Array.from({ length: 2_000 }, (_, i) => ({ type: 'set', key: `row/${i}`, value: 'x'.repeat(i % 700) })))
     const queue = cluster.queue('jobs')
@@ -187,7 +187,7 @@ describe('a group of which two of three nodes are destroyed', { timeout: 280_000
     const port = await findFreePorts()
     const first = await start('a', port)
     const started = [first, ...await Promise.all(['b', 'c'].map(async (name, i) => await start(name, port + i + 1, [first])))]
-    const options: JoinOptions = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } }
+    const options: JoinOptions = { preset: 'local', bootstrap: { mode: 'expect', expect: 3 }, admission: () => true }
     const clusters = await Promise.all(started.map(async node => await node.join(NS, options)))
     await Promise.all(clusters.map(async cluster => { await cluster.ready({ timeout: 60_000 }) }))
     const [survivor] = clusters as [Cluster]

@@ -117,7 +117,7 @@ export const SLOW = [
   'integration/membership/wrong-cluster-id.test.ts',
   'integration/security/admission.test.ts',
   'integration/security/misplaced-secrets.test.ts',
-  'integration/security/role-warning.test.ts',
+  'integration/security/role-bypass.test.ts',
   'integration/security/rotation-page.test.ts',
   'integration/storage/backup-retention.test.ts',
   'integration/storage/copied-states.test.ts',

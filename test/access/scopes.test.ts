@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { Access } from '../../src/access/access.js'
 import { roleEdit } from '../../src/access/policy-edits.js'
 import { emptyPolicy, encodePolicy, setRole } from '../../src/access/policy.js'
@@ -32,7 +32,6 @@ it.each([{ queue: 'a', lock: 'b' }, { queue: 'a', prefix: '' }, { queue: '' }, {
 it('an admin has no recipe as its scope, but may still have a prefix', () => {
   expect(() => roleEdit('*', 'admin', { queue: 'a' })).toThrow('whole namespace')
   expect(roleEdit('*', 'admin', { prefix: 'a' }).role).toBe('admin')
-  expect(roleEdit('*', 'admin', { prefix: undefined }).prefix).toHaveLength(0)
 })
 
 it('a range gets the prefix that covers it, and none if it has none', () => {
@@ -50,12 +49,9 @@ it('a refusal names every scope that is missing, and no other', () => {
     .toThrow(/some keys only\. The smallest scopes that allow this are \{ prefix: "a" \} and \{ lock: "c" \}$/)
 })
 
-it.each([['read', undefined], ['write', null], ['none', '']])('the role %s with the prefix %o is for all keys, with a warning', (role, prefix) => {
-  using emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+it.each([['read', undefined], ['write', null], ['none', '']])('the role %s with the prefix %o is refused', (role, prefix) => {
   for (const scope of [{}, { prefix: new Uint8Array(0) }, { prefix: undefined, queue: 'a' }]) roleEdit('*', role, scope)
-  expect(emitted).not.toHaveBeenCalled()
-  expect(roleEdit('*', role, { prefix } as RoleOptions).prefix).toHaveLength(0)
-  expect(emitted).toHaveBeenCalledWith(expect.stringContaining('all keys'), expect.objectContaining({ code: 'RAFTMESH_EMPTY_PREFIX' }))
+  expect(() => roleEdit('*', role, { prefix } as RoleOptions)).toThrow('leave it out for a role for all keys')
 })
 
 function accessWith (rules: Record<string, 'none' | 'read'>, voter = 'self.1'): Access {

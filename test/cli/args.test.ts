@@ -121,6 +121,8 @@ describe('start', () => {
     [['-n', '/raft/a', '--min-voters', '6'], /^--min-voters must be an integer from 1 to 5/],
     [['-n', '/raft/a', '--heartbeat', '100', '--election', '200'], /^--election \(200 ms\) must be at least 3 × --heartbeat/],
     [['-n', '/raft/a', '--relay-circuits', '5'], /^--relay-circuits needs --relay/], [['--relay', '--relay-reservations', '0'], /^--relay-reservations must/],
+    [['--relay'], /^--relay needs the key .* or --relay-open/], [['-n', '/raft/a', '--relay-open'], /^--relay-open needs --relay/],
+    [['-n', '/raft/a', '--http', '127.0.0.1:0', '--http-admin'], /^--http-admin needs --secret-file, or --no-secret/],
     [['--pool', '/raft/a', '--repair-after', '0'], /^--repair-after must/]
   ])('refuses %j, and creates no files', async (argv, message) => {
     const dataDir = join(tmpdir(), `raftmesh-args-${process.pid}`)

@@ -55,11 +55,31 @@ describe.skipIf(process.platform === 'win32')('a file that others can read', () 
       expect.stringContaining(`${join(directory, flag)} is open to other users`), expect.objectContaining({ code: 'RAFTMESH_OPEN_FILE' })
     ]))
   })
+
+  it.each(['secret-file', 'http-key'])('is refused for --%s if everybody can reach it, and this user can protect it', async flag => {
+    vi.spyOn(process, 'emitWarning').mockReturnValue()
+    await rm(directory, { recursive: true })
+    // The temporary directory of a user may be private.
+    directory = await mkdtemp('/tmp/raftmesh-open-secrets-')
+    await chmod(directory, 0o755)
+    await readFiles(flag, key, 0o640)
+    await expect(readFiles(flag, key, 0o644)).rejects.toThrow('is open to other users')
+    // Root may write every file that is not on a read-only mount.
+    if (process.getuid?.() !== 0) await readFiles(flag, key, 0o444)
+  })
+})
+
+it('opens the HTTP API only with --no-secret', async () => {
+  const optionsOf = async (...flags: string[]): Promise<unknown> => await httpServerOptions(parseCommand([...HTTP, ...flags], {}) as Parsed, [])
+  expect(await optionsOf()).not.toHaveProperty('secret')
+  expect(await optionsOf('--no-secret')).toHaveProperty('secret', false)
+  vi.stubEnv('RAFTMESH_SECRET', key)
+  await expect(optionsOf('--no-secret')).rejects.toThrow('leave one out')
 })
 
 it('gives --metrics only a secret of its own', async () => {
   const file = join(directory, 'secret')
-  const secretOf = async (...flags: string[]): Promise<string | undefined> => {
+  const secretOf = async (...flags: string[]): Promise<string | false | undefined> => {
     const parsed = parseCommand([...HTTP, '--metrics', '127.0.0.1:0', ...flags], {}) as Parsed
     return (await metricsServerOptions(parsed, await httpServerOptions(parsed, [])))?.secret
   }
@@ -113,10 +133,9 @@ describe('the library', () => {
 
   it('refuses a ring without keys', () => { expect(() => new KeyRing({ keys: [] })).toThrow('at least one key') })
 
-  it('warns of a long secret or token that has only white space', () => {
+  it('warns of a long token that has only white space', () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
-    resolveGatewayOptions({ secret: ' '.repeat(32) })
     resolveInit({ operatorToken: ' '.repeat(32) })
-    expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('secret of the gateway has only'), expect.stringContaining('operatorToken has only')])
+    expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('operatorToken has only')])
   })
 })

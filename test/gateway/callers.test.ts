@@ -15,7 +15,7 @@ const remote: Connection = { isLocal: false, isPrivate: true, isHttps: true, cli
 let clock: ManualClock
 let granted: Set<string>
 
-function callers (secret?: string): Callers {
+function callers (secret: string | false = false): Callers {
   const options = resolveGatewayOptions({ secret, limits: { failedLogins: 3 } })
   return new Callers({ options, self: SELF, clock, isGranted: principal => granted.has(principal), isStarting: () => false, isBehind: () => false })
 }

@@ -114,7 +114,7 @@ describe('a misspelled option', () => {
 
   it('is not confused with a valid option', () => {
     const { signal } = new AbortController()
-    expect(toSet('k', 'v', { version: undefined, lease: undefined, forward: false, signal })).toEqual(toSet('k', 'v'))
+    expect(toSet('k', 'v', { ttl: undefined, lease: undefined, forward: false, signal })).toEqual(toSet('k', 'v'))
     expect(toDelete('k', { forward: false, signal })).toEqual(toDelete('k'))
     expect(toDeleteRange({ prefix: 'a', limit: 3, forward: false, signal }).then).toHaveLength(1)
     expect(resolveRead({ signal, consistency: 'stale' })).toMatchObject({ consistency: 'stale' })

@@ -157,7 +157,7 @@ const methods: NodeMethods = {
     await cluster(namespace).leave()
     clusters.delete(namespace)
   },
-  setRole: async ({ namespace, peer, role, prefix }) => { await cluster(namespace).setRole(peer, role, { prefix }) },
+  setRole: async ({ namespace, peer, role, prefix }) => { await cluster(namespace).setRole(peer, role, prefix === undefined ? {} : { prefix }) },
   transferLeadership: async ({ namespace, to }) => { await cluster(namespace).transferLeadership(to) },
 
   stopForGood: async () => {

@@ -65,7 +65,7 @@ let url: string | undefined
 const clusters: Cluster[] = []
 
 async function host ({ node, tenant }: App): Promise<void> {
-  const options = { namespaces: [SHOP], port: 0 }
+  const options = { namespaces: [SHOP], port: 0, secret: false as const }
   url = (await ('pid' in node ? node.serveHttp(options) : serveHttp(node, options))).url
   if (tenant !== undefined) await until('a copy of the tenant', 60_000, () => node.raft.joined(tenant.namespace) !== undefined)
   clusters.push(...node.raft.namespaces().flatMap(namespace => node.raft.joined(namespace) ?? []))

@@ -9,7 +9,7 @@ const WATCHES = 4
 const waits = vi.spyOn(IdleConsumers.prototype, 'wait')
 let mesh: TestMesh
 
-beforeAll(async () => { mesh = await testMesh({ node: { limits: { watches: WATCHES } } }) })
+beforeAll(async () => { mesh = await testMesh({ join: { admission: () => true }, node: { limits: { watches: WATCHES } } }) })
 afterAll(async () => {
   await mesh?.close()
   waits.mockRestore()

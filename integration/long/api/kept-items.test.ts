@@ -15,7 +15,7 @@ let cluster: Cluster
 
 beforeAll(async () => {
   nodes = await LocalNodes.start(['a'])
-  cluster = await nodes.all[0].join(NS, options)
+  cluster = await nodes.all[0].join(NS, { ...options, admission: () => true })
   await cluster.waitForLeader()
 })
 afterAll(async () => { await nodes[Symbol.asyncDispose]() })

@@ -134,7 +134,7 @@ describe('names of nodes', () => {
     for (const cluster of [a, ...others]) await expect.poll(() => namesOf(cluster.members()), wait).toEqual(all)
     await logger.has(/^info raftmesh web-1: web-3 \(.*\) is a member$/m)
     expect(namesOf((await (await start({})).client(NS).members()).members)).toEqual(all)
-    await using web = await serveHttp(nodes[0], { port: 0 })
+    await using web = await serveHttp(nodes[0], { secret: false, port: 0 })
     expect(namesOf((await (await fetch(`${web.url}/v1/members`)).json() as { members: [] }).members)).toEqual(all)
 
     await nodes[2].stop()
@@ -144,7 +144,7 @@ describe('names of nodes', () => {
   })
 
   it('are hidden from a client that may not read', async () => {
-    const cluster = await member('a', { name: 'secret' }, alone)
+    const cluster = await member('a', { name: 'secret' }, { ...alone, admission: () => true })
     const outsider = await start({})
     await cluster.setRole(outsider.peerId, 'none')
     expect(namesOf((await outsider.client(NS).members()).members)).toEqual([undefined])

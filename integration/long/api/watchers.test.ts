@@ -26,7 +26,7 @@ beforeAll(async () => {
   node = await createNode({ dataDir: join(directory, 'a'), listen: ['/ip4/127.0.0.1/tcp/0'] })
   cluster = await node.join('/raft/watched', { bootstrap: { mode: 'force' } })
   await cluster.waitForLeader()
-  server = await serveHttp(node)
+  server = await serveHttp(node, { secret: false })
 })
 afterAll(async () => {
   await server.close()

@@ -9,7 +9,7 @@ const NS = '/raft/listed'
 it('queue ls and lock ls read from a running node, with the rights of their caller', async () => {
   await using mesh = await Mesh.create()
   await using node = await createNode({ dataDir: mesh.dataDir('listed'), listen: ['/ip4/127.0.0.1/tcp/0'] })
-  const cluster = await node.join(NS, { preset: 'local', bootstrap: { mode: 'force' } })
+  const cluster = await node.join(NS, { preset: 'local', bootstrap: { mode: 'force' }, admission: () => true })
   const names = Array.from({ length: 205 }, (_, i) => `q${String(i).padStart(3, '0')}`)
   await Promise.all(names.map(async name => await cluster.queue(name).push('1')))
   const { token } = await cluster.lock('backup', { ttl: '5m' })

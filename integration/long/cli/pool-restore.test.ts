@@ -87,7 +87,7 @@ it('with one replica, recovers a tenant over HTTP, and restores it after the los
   const { nodes } = await json<PoolStatus>('pool', 'status', POOL, '--data', 'a')
   const [holder, via] = [true, false].map(holds => nodes.find(node => (node.peer === peer) === holds)?.name as string)
   await json('set', `${POOL}/anna`, 'plan', 'pro', '--data', holder)
-  const { found: url } = await start(['start', '--pool', POOL, '--name', 'web', '--data', 'web', '--json', '--join', first, '--http', '127.0.0.1:0', '--http-admin'], /"(http:[^"]+)"/)
+  const { found: url } = await start(['start', '--pool', POOL, '--name', 'web', '--data', 'web', '--json', '--join', first, '--http', '127.0.0.1:0', '--no-secret', '--http-admin'], /"(http:[^"]+)"/)
   const recover = async (body: object): Promise<Response> => await fetch(new URL('/v1/pool/namespaces/anna/recover', url), { method: 'POST', body: JSON.stringify(body) })
   await untilUp(via, 4)
   expect(await (await recover({})).text()).toContain('is not lost')

@@ -25,7 +25,7 @@ describe.each([['createNode', createNode], ['spawnNode', spawnNode]] as const)('
   it('on the gateway, also after the drain', async () => {
     await using node = await start({ dataDir: await temporaryDirectory() })
     await (await node.join('/raft/shop')).ready()
-    await using server = await ('pid' in node ? node.serveHttp() : serveHttp(node))
+    await using server = await ('pid' in node ? node.serveHttp({ secret: false }) : serveHttp(node, { secret: false }))
     await node.raft.drain()
     const response = await fetch(`${server.url}/v1/locks/stock`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' })
     expect(response.status).toBe(200)

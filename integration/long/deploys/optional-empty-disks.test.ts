@@ -109,7 +109,7 @@ it('`raftmesh start` names the address that it waits for, and gets ready when th
   const address = addressOf(away)
   await away.stop()
   const node = new CliNode(join(nodes.directory, 'new'), [
-    '--namespace', MAIL, '--optional', MAIL, '--bootstrap-mode', 'join', '--join', addressOf(hub), '--join', address, '--http', '127.0.0.1:0'
+    '--namespace', MAIL, '--optional', MAIL, '--bootstrap-mode', 'join', '--join', addressOf(hub), '--join', address, '--http', '127.0.0.1:0', '--no-secret'
   ])
   try {
     const { url } = await node.until(({ event }) => event === 'http')

@@ -28,7 +28,7 @@ beforeAll(async () => {
     const diskSize = async (): Promise<object> => ({ freeBytes: instance === short ? 300e6 : 2e9, totalBytes: 100e9 })
     const overrides = { [SPACE_OVERRIDES]: { diskSize } }
     const node = await createNode({ dataDir: join(directory, instance), bootstrap, balanceLeaders: false, ...overrides })
-    targets.push({ instance, node, web: await serveHttp(node) })
+    targets.push({ instance, node, web: await serveHttp(node, { secret: false }) })
   }
 })
 afterAll(async () => {

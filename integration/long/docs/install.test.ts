@@ -151,7 +151,7 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
         () => testMesh(wrong), () => migrationReport(wrong)
       ].map(call => call().catch(error => error)))
       await cluster.set('greeting', 'hello')
-      const web = await serveHttp(node, { port: 0 })
+      const web = await serveHttp(node, { secret: false, port: 0 })
       const [value, page] = await Promise.all(['/v1/kv/greeting', '/'].map(async path => (await fetch(web.url + path)).text()))
       await web.close()
       await mesh.close()

@@ -13,7 +13,7 @@ it.skipIf(!hasBrowser)('the dashboard shows what a namespace without keys holds'
   await cluster.queue('mail').push('x')
   await cluster.lock('backup', { ttl: '5m' })
   await cluster.cron.add({ name: 'report', schedule: '@daily', delivery: 'at-most-once' })
-  await using server = await serveHttp(node)
+  await using server = await serveHttp(node, { secret: false })
   await using browser = await launchBrowser()
   const page = await browser.newPage()
   await page.goto(`${server.url}#keys`)
@@ -32,7 +32,7 @@ it.skipIf(!hasBrowser)('the dashboard calls a namespace empty despite a missing 
   await using mesh = await Mesh.create()
   await using node = await createNode({ dataDir: mesh.dataDir('empty'), listen: ['/ip4/127.0.0.1/tcp/0'] })
   await node.join('/raft/empty', { preset: 'local', bootstrap: { mode: 'force' } })
-  await using server = await serveHttp(node)
+  await using server = await serveHttp(node, { secret: false })
   await using browser = await launchBrowser()
   const cases = [
     ['queues', new NotAuthorizedError('No right'), 'No keys here'],
@@ -53,7 +53,7 @@ it('a list of names says when it is cut, and the dashboard shows that', async ()
   await using mesh = await Mesh.create()
   await using node = await createNode({ dataDir: mesh.dataDir('many'), listen: ['/ip4/127.0.0.1/tcp/0'] })
   const cluster = await node.join('/raft/many', { preset: 'local', bootstrap: { mode: 'force' } })
-  await using server = await serveHttp(node)
+  await using server = await serveHttp(node, { secret: false })
   const fill = async (name: string): Promise<unknown> => await Promise.all([
     cluster.config(name).create('k', 'v'), cluster.eventLog(name).append('e'), cluster.queue(name).push('x'), cluster.lock(name, { ttl: '5m' })
   ])

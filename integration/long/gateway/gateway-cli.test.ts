@@ -5,7 +5,7 @@ useGatewayProcesses()
 
 describe('raftmesh start --http', () => {
   it('judges bodies just under and far over each limit with a heap of 160 MiB, and stays healthy', async () => {
-    const { found: url } = await start([...node, '--http', '127.0.0.1:0'], /"url":"(http:[^"]+)"/, ['--max-old-space-size=160'])
+    const { found: url } = await start([...node, '--http', '127.0.0.1:0', '--no-secret'], /"url":"(http:[^"]+)"/, ['--max-old-space-size=160'])
     await expect.poll(async () => (await fetch(`${url}/ready`)).status, wait).toBe(200)
     const list = (item: string, count: number): string => `[${`${item},`.repeat(count - 1)}${item}]`
     const long = (unit: string): string => JSON.stringify(unit.repeat(Math.floor(8_000_000 / unit.length)))

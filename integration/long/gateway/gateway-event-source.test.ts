@@ -62,7 +62,7 @@ describe.skipIf(!hasBrowser)('the EventSource of a browser', () => {
     node = await nodes.add('a')
     cluster = await node.join(NS, { bootstrap: { mode: 'force' } })
     await cluster.set('noise', '0')
-    web = gateway(node, { namespaces: [NS] })
+    web = gateway(node, { secret: false, namespaces: [NS] })
     await once(server.listen(0, '127.0.0.1'), 'listening')
     browser = await launchBrowser()
     page = await browser.newPage()
@@ -92,7 +92,7 @@ describe.skipIf(!hasBrowser)('the EventSource of a browser', () => {
     await cluster.eventLog('events').append('while away')
     await nodes.all.pop()?.stop()
     node = await nodes.add('a')
-    web = gateway(node, { namespaces: [NS] })
+    web = gateway(node, { secret: false, namespaces: [NS] })
     for (const url of [watch, log]) await sees(url, /^unavailable/m)
     await node.join(NS)
 

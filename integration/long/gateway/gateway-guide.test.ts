@@ -11,7 +11,7 @@ describe('raftmesh start --http', () => {
     const guide = await readFile(new URL('../../../docs/guide/http.md', import.meta.url), 'utf8')
     const blocks = [...guide.matchAll(/^```sh\n([^]*?)^```$/mg)].map(([, block = '']) => block).filter(block => block.includes('http://127.0.0.1:8080'))
     expect(blocks.length).toBeGreaterThan(3)
-    const { found: open } = await start([...node, '--http', '127.0.0.1:0'], /"url":"(http:[^"]+)"/)
+    const { found: open } = await start([...node, '--http', '127.0.0.1:0', '--no-secret'], /"url":"(http:[^"]+)"/)
     await writeFile(join(directory, 'secret'), `${SECRET}\n`)
     const { found: secured } = await start([...node.with(4, 'other'), '--http', '127.0.0.1:0', '--secret-file', 'secret'], /"url":"(http:[^"]+)"/)
     await expect.poll(async () => (await fetch(`${open}/ready`)).status, wait).toBe(200)

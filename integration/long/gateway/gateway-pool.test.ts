@@ -201,14 +201,14 @@ it('members refuse a token that has expired, and one from a peer that may not wr
 })
 
 it('a gateway changes a pool only with its option admin, and serves one with a key only if it is named', async () => {
-  await using plain = await serveHttp(nodes[0])
+  await using plain = await serveHttp(nodes[0], { secret: false })
   expect((await fetch(`${plain.url}/v1/pool/namespaces/anna`, { method: 'DELETE' })).status).toBe(403)
 
   await using node = await createNode({ dataDir: join(directory, 'sealed') })
   const pool = await node.pool('/raft/sealed', { replicas: 1, encryptionKey: randomBytes(32), directory: { bootstrap: { mode: 'force' } } })
   await pool.open('dora')
   const statuses = async (options: { pools?: string[] }): Promise<number[]> => {
-    await using web = await serveHttp(node, options)
+    await using web = await serveHttp(node, { ...options, secret: false })
     return await Promise.all(['/v1/pool', '/v1/kv?ns=/raft/sealed/dora'].map(async path => (await fetch(web.url + path)).status))
   }
   expect([await statuses({}), await statuses({ pools: ['/raft/sealed'] })]).toEqual([[404, 404], [200, 200]])

@@ -283,7 +283,7 @@ const issued = (...roles: object[]) => async (): Promise<string> => {
 /** Writes the rules of a token into the policy, as a program or an earlier version does. */
 const stored = (...rules: Array<[Role, string]>) => async (): Promise<string> => {
   const { token, principal } = createToken('test', new Date(Date.now() + 3_600_000))
-  for (const [role, prefix] of rules) await cluster.setRole(principal, role, { prefix })
+  for (const [role, prefix] of rules) await cluster.setRole(principal, role, { prefix: Buffer.from(prefix) })
   return token
 }
 

@@ -17,7 +17,7 @@ async function statusesOf (url: string, requests: string): Promise<string[]> {
 it('responds to each of 3,000 pipelined writes that wait for a long time, and cuts off a slow client', async () => {
   await using nodes = await LocalNodes.start(['a'])
   const cluster = await nodes.all[0].join('/raft/piped', { bootstrap: { mode: 'force' } })
-  await using server = await serveHttp(nodes.all[0])
+  await using server = await serveHttp(nodes.all[0], { secret: false })
   const requests = post('queues/empty/take', '{"wait":7000}') + post('kv/n?increment=1').repeat(2_999) + post('kv/n?increment=1', '', 'Connection: close\r\n')
   const [[, ...statuses], slow] = await Promise.all([statusesOf(server.url, requests), statusesOf(server.url, 'GET / HT')])
   expect(statuses).toHaveLength(3_000)
@@ -28,7 +28,7 @@ it('responds to each of 3,000 pipelined writes that wait for a long time, and cu
 
 it('tells an HTTP client of a node that has stopped to use another one', async () => {
   await using nodes = await LocalNodes.start(['a'])
-  await using server = await serveHttp(nodes.all[0])
+  await using server = await serveHttp(nodes.all[0], { secret: false })
   await nodes.all[0].stop()
   const response = await fetch(`${server.url}/metrics`)
   expect([response.status, await response.text()]).toEqual([503, expect.stringMatching(/not started, or is stopping.*use another node/)])

@@ -51,7 +51,7 @@ describe('votes by hand', () => {
   })
 
   it('PUT /v1/members/{peer} takes the fourth vote and gives it back', async () => {
-    await using web = await serveHttp(nodes[0], { port: 0, admin: true })
+    await using web = await serveHttp(nodes[0], { secret: false, port: 0, admin: true })
     const put = async (voter: boolean): Promise<number> => {
       return (await fetch(`${web.url}/v1/members/${nodes[3].peerId.toString()}`, { method: 'PUT', body: JSON.stringify({ voter }) })).status
     }

@@ -46,7 +46,7 @@ async function command (...argv: string[]): Promise<string> {
 
 it('a leader and a follower of quiet groups report the lost majority when the two other nodes are killed', async () => {
   await using node = await createNode({ dataDir, balanceLeaders: false })
-  await using web = await serveHttp(node)
+  await using web = await serveHttp(node, { secret: false })
   const others = await Promise.all(['b', 'c'].map(async name => await mesh.start(name, { bootstrap: node.addresses().map(String) })))
   const options = { preset: 'local', timeouts: { election: 1_000 }, bootstrap: { mode: 'expect', expect: 3 } } as const
   const clusters = await Promise.all(Object.entries({ '/raft/led': node.peerId, '/raft/followed': others[0].peer }).map(async ([namespace, leader]) => {
@@ -79,7 +79,7 @@ it('an embedded node emits "failed" and fails its health check when its store fa
   const node = await createNode({ dataDir })
   // It reports the failure again.
   onTestFinished(async () => { await expect(node.stop()).rejects.toThrow(StorePoisonedError) })
-  await using web = await serveHttp(node)
+  await using web = await serveHttp(node, { secret: false })
   const failures: Error[] = []
   node.addEventListener('failed', ({ detail }) => { failures.push(detail) })
   node.raft.addEventListener('failed', ({ detail }) => { failures.push(detail) })
@@ -95,7 +95,7 @@ it('an embedded node emits "failed" and fails its health check when its store fa
 
 it('an embedded node emits "failed" with a code, and passes its health check, when its directory is deleted', async () => {
   await using node = await createNode({ dataDir })
-  await using web = await serveHttp(node)
+  await using web = await serveHttp(node, { secret: false })
   const failures: Error[] = []
   node.addEventListener('failed', ({ detail }) => { failures.push(detail) })
   await rm(dataDir, { recursive: true })
@@ -105,7 +105,7 @@ it('an embedded node emits "failed" with a code, and passes its health check, wh
 
 describe('raftmesh start', () => {
   function start (...namespaces: string[]): { child: ChildProcess, output: () => string, url: () => Promise<string>, ended: Promise<unknown[]> } {
-    const args = ['start', '--data', dataDir, '--preset', 'local', '--bootstrap-mode', 'force', '--http', '127.0.0.1:0', '--leave']
+    const args = ['start', '--data', dataDir, '--preset', 'local', '--bootstrap-mode', 'force', '--http', '127.0.0.1:0', '--no-secret', '--leave']
     const child = spawn(process.execPath, [programPath('src/cli/main.js'), ...args, ...namespaces.flatMap(name => ['--namespace', name])])
     children.push(child)
     let text = ''

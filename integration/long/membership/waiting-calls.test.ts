@@ -66,7 +66,7 @@ describe('calls during a deploy', { timeout: 600_000 }, () => {
     await Promise.all(founders.map(async node => { await node.stop() }))
     await using node = await createNode({ dataDir: mesh.dataDir('web-1'), name: 'web-1' })
     await node.join(namespace, FOUNDING)
-    await using server = await serveHttp(node, { port: 0 })
+    await using server = await serveHttp(node, { secret: false, port: 0 })
     const responses = await Promise.all([{ method: 'PUT', body: 'w' }, {}].map(async init => await fetch(new URL('/v1/kv/k', server.url), init)))
     for (const response of responses) {
       expect(response.status).toBe(503)

@@ -11,7 +11,7 @@ it('a group without a majority names the cause on its last member, and on a node
   await using nodes = await LocalNodes.start(['a', 'b', 'c'])
   const clusters = await Promise.all(nodes.all.map(async node => await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 } })))
   await clusters[0].ready()
-  await using web = await serveHttp(nodes.all[0])
+  await using web = await serveHttp(nodes.all[0], { secret: false })
   await Promise.all(nodes.all.splice(1).map(async node => { await node.stop() }))
   const probe = async (): Promise<string> => await (await fetch(`${web.url}/ready`)).text()
   await expect.poll(probe, wait).toMatch(/there is no leader: node .* does not answer, and node .* does not answer/)

@@ -54,7 +54,7 @@ describe.skipIf(missing !== undefined)(`direct paths between homes${missing === 
     await using network = await RoutedNetwork.open()
     const servers = [await network.server('first'), await network.server('second')]
     const relays = new Map<string, CliNode>()
-    for (const relay of servers.map(server => network.start(server, '--relay'))) relays.set((await relay.addresses())[0].split('/').at(-1) as string, relay)
+    for (const relay of servers.map(server => network.start(server, '--relay', '--relay-open'))) relays.set((await relay.addresses())[0].split('/').at(-1) as string, relay)
     const { hosts, nodes } = await formGroup(network, servers, [{}, { subnet: '10.0.0' }])
     const relayed = async (): Promise<readonly RelayedLink[]> => {
       return (JSON.parse((await nodes[0].run('status', NAMESPACE, '--json')).out) as Pick<ClusterStats, 'relayed'>).relayed ?? []

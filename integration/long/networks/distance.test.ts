@@ -52,7 +52,7 @@ describe('over a long distance', { timeout: 120_000 }, () => {
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'raftmesh-distance-'))
     firstPort = await findFreePorts()
-    const node = await start({ relay: true })
+    const node = await start({ relay: { open: true } })
     leader = await node.join(NAMESPACE, { preset: 'global', bootstrap: { mode: 'force' }, snapshots: { trailing: 1 }, history: { revisions: 1 } })
     client = (await start()).client(NAMESPACE, { preset: 'global', peers: node.addresses() })
     await client.barrier()

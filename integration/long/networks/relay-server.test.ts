@@ -33,7 +33,7 @@ async function start (options: CreateNodeOptions = {}): Promise<Started> {
   return Object.assign(node, { warnings })
 }
 
-const startRelay = async (options: CreateNodeOptions = {}): Promise<Started> => await start({ listen: ['127.0.0.1:0'], relay: true, ...options })
+const startRelay = async (options: CreateNodeOptions = {}): Promise<Started> => await start({ listen: ['127.0.0.1:0'], relay: { open: true }, ...options })
 
 /** Starts a node that listens nowhere, so that only a relay leads to it. */
 async function startHidden (relay: RaftNode, options: CreateNodeOptions = {}): Promise<Started> {
@@ -80,16 +80,17 @@ describe('a relay with a key', { timeout: 90_000 }, () => {
   it('takes the keys of its namespaces, follows their rotation, and drops peers without one', async () => {
     const [old, next] = [generateEncryptionKey(), generateEncryptionKey()]
     const rings = [new KeyRing(old), new KeyRing(old)]
-    const relay = await startRelay({ dataDir: await temporaryDirectory() })
+    const relay = await startRelay({ dataDir: await temporaryDirectory(), relay: true })
     const [member, behind, early] = [await startHidden(relay), await startHidden(relay), await startHidden(relay)]
     await member.join('/raft/a', { ...ALONE, encryptionKey: rings[0] })
     await behind.join('/raft/b', { ...ALONE, encryptionKey: old })
     const reservations = (): number | undefined => relay.raft.stats().relay?.reservations
-    await expect.poll(reservations, { timeout: SLOW }).toBe(3)
-    const kept = member.libp2p.getConnections(relay.peerId)
+    await expect.poll(() => relay.warnings, { timeout: SLOW }).toEqual([expect.stringContaining('has no key, so it serves nobody')])
+    expect([reservations(), ...member.warnings]).toEqual([0])
 
     const cluster = await relay.join(NAMESPACE, { ...ALONE, encryptionKey: rings[1], encryptAtRest: false })
     await expect.poll(reservations, { timeout: SLOW }).toBe(2)
+    const kept = member.libp2p.getConnections(relay.peerId)
     const { id } = rings[1].current
     for (const ring of rings) ring.use(ring.add(next))
     rings[1].drop(id)
@@ -105,7 +106,7 @@ describe('a relay', { timeout: 90_000 }, () => {
   it('limits its reservations and circuits, and frees their places', async () => {
     // More than libp2p's default limits for the streams of one protocol.
     const maxCircuits = 66
-    const relay = await startRelay({ relay: { maxCircuits, maxReservations: 1 } })
+    const relay = await startRelay({ relay: { open: true, maxCircuits, maxReservations: 1 } })
     const first = await startHidden(relay)
     const address = await circuitOf(first)
     const second = await startHidden(relay)

@@ -40,7 +40,7 @@ describe.skipIf(missing !== undefined)(`nodes behind routers, with a relay${miss
     await using network = await RoutedNetwork.open()
     const server = await network.server('server')
     const hosts = await homes(network, 3)
-    const relay = network.start(server, '--relay')
+    const relay = network.start(server, '--relay', '--relay-open')
     await relay.addresses()
     const nodes = hosts.map(host => network.start(host, '--namespace', NAMESPACE, ...joining(server)))
     await oneGroup(nodes)
@@ -50,10 +50,9 @@ describe.skipIf(missing !== undefined)(`nodes behind routers, with a relay${miss
     const [, advised = ''] = /--peer (\S+)<peer id/.exec((await get(`${server.publicAddress}:${PORT}`)).err) ?? []
     const { peer } = await nodes[0].until(({ event }) => event === 'node')
     expect(await get(`${advised}${String(peer)}`)).toMatchObject({ out: 'first' })
-    await vi.waitFor(() => { expect(relay.errors).toContain('may send any amount of data through this relay') }, 10_000)
 
     await relay.kill()
-    await network.start(server, '--relay').addresses()
+    await network.start(server, '--relay', '--relay-open').addresses()
     await agree(nodes[1], nodes[2], 'after the restart')
 
     await network.move(hosts[0], { subnet: '10.0.0' })
@@ -83,7 +82,7 @@ describe.skipIf(missing !== undefined)(`nodes behind routers, with a relay${miss
     await using network = await RoutedNetwork.open()
     const servers = [await network.server('first'), await network.server('second')]
     const hosts = await homes(network, 3)
-    const relays = [network.start(servers[0], '--relay'), network.start(servers[1], '--relay', ...joining(servers[0]))]
+    const relays = [network.start(servers[0], '--relay', '--relay-open'), network.start(servers[1], '--relay', '--relay-open', ...joining(servers[0]))]
     await Promise.all(relays.map(async relay => await relay.addresses()))
     const nodes = hosts.map(host => network.start(host, '--namespace', NAMESPACE, '--expect', '3', ...joining(servers[0])))
     await oneGroup(nodes)
@@ -94,7 +93,7 @@ describe.skipIf(missing !== undefined)(`nodes behind routers, with a relay${miss
 
     await relays[0].kill()
     await agree(nodes[0], nodes[1], 'without the first')
-    await network.start(servers[0], '--relay').addresses()
+    await network.start(servers[0], '--relay', '--relay-open').addresses()
     // A stopped process closes no connection, like a machine that has lost its power.
     relays[1].signal('SIGSTOP')
     await recovered(nodes[1], 'without the first')

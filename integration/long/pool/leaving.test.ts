@@ -77,7 +77,7 @@ it('does not let a node stop before it has opened its groups', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-starting-'))
   onTestFinished(async () => { await rm(dataDir, { recursive: true }) })
   await using node = await createNode({ dataDir })
-  await using web = gateway(node, { namespaces: ['/raft/a', '/raft/b'] })
+  await using web = gateway(node, { secret: false, namespaces: ['/raft/a', '/raft/b'] })
   const status = async (): Promise<number> => (await web.fetch(new Request('http://localhost/safe-to-stop'))).status
   expect(await node.safeToStop()).toEqual({ ok: false, reasons: { node: 'it has not opened its groups yet' } })
   const joining = node.join('/raft/a', { bootstrap: { mode: 'join' } })

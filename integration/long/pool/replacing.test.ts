@@ -26,7 +26,7 @@ afterEach(async () => {
 /** Starts a node with an empty disk. */
 async function start (): Promise<Node> {
   const name = `n${started.length}`
-  const cli = new CliNode(join(directory, name), ['--pool', POOL, '--name', name, '--expect', '3', '--http', '127.0.0.1:0', '--http-admin',
+  const cli = new CliNode(join(directory, name), ['--pool', POOL, '--name', name, '--expect', '3', '--http', '127.0.0.1:0', '--no-secret', '--http-admin',
     ...flags, ...nodes.flatMap(({ address }) => ['--join', address])])
   started.push(cli)
   const { peer, addresses } = await cli.until(({ event }) => event === 'node') as unknown as { peer: string, addresses: string[] }

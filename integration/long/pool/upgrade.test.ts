@@ -31,7 +31,7 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
 
   async function start (name: string, place?: CliPlace): Promise<void> {
     const cli = new CliNode(join(directory, name), ['--pool', POOL, '--name', name, '--expect', '3', '--http', '127.0.0.1:0', '--http-admin',
-      ...[...nodes.values()].flatMap(({ address }) => ['--join', address])], place)
+      ...place === old ? [] : ['--no-secret'], ...[...nodes.values()].flatMap(({ address }) => ['--join', address])], place)
     started.push(cli)
     const [address] = await cli.addresses()
     const { url } = await cli.until(({ event }) => event === 'http')

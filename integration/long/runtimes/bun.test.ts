@@ -36,7 +36,7 @@ class Group {
   /** Starts a process on the data directory of a member. */
   launch (name: string, execPath: string, ...args: string[]): CliNode {
     const node = new CliNode(join(this.directory, name), [
-      '--namespace', NS, '--listen', '127.0.0.1:0', '--http', '127.0.0.1:0', '--http-namespace', NS, ...this.#key, ...args
+      '--namespace', NS, '--listen', '127.0.0.1:0', '--http', '127.0.0.1:0', '--no-secret', '--http-namespace', NS, ...this.#key, ...args
     ], { execPath })
     closeAfterTest(async () => { await node.kill() })
     return node

@@ -54,7 +54,7 @@ it.each(Object.keys(CAUSES) as LateCause[])('a late node names the cause %s and 
   expect(cluster.stats().late).toMatchObject({ cause, advice: expect.stringMatching(CAUSES[cause].remedy) as string })
   expect(warnings.filter(line => /disk/.test(line)).length > 0).toBe(cause === 'disk')
   expect(isTold()).toBe(true)
-  await using server = await serveHttp(node, { port: 0 })
+  await using server = await serveHttp(node, { secret: false, port: 0 })
   expect(await (await fetch(`${server.url}/metrics`)).text()).toMatch(new RegExp(`raft_late_seconds\\{cause="${cause}"\\} [1-9]`))
 })
 

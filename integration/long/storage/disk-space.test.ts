@@ -128,8 +128,8 @@ describe('three nodes', () => {
     await using nodes = await LocalNodes.start([])
     const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }
     const clusters = await start(nodes, async name => await Promise.resolve(free[name]))
-    await using healthy = await serveHttp(nodes.all[1], { port: 0 })
-    await using lacking = await serveHttp(nodes.all[2], { port: 0 })
+    await using healthy = await serveHttp(nodes.all[1], { secret: false, port: 0 })
+    await using lacking = await serveHttp(nodes.all[2], { secret: false, port: 0 })
     const probe = async ({ url }: { url: string }, path: string): Promise<number> => (await fetch(new URL(path, url))).status
     const words = (): string[] => clusters.map(cluster => `${cluster.stats().faultTolerance} ${cluster.stats().faults?.join() ?? ''}`)
     const allSay = async (word: RegExp): Promise<void> => {

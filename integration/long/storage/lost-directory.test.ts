@@ -70,7 +70,7 @@ describe('a running node', () => {
     const [cluster] = await group(nodes, ['a'], warnings)
     await nodes.all[0].compact()
     await cluster.set('last', '2')
-    await using web = await serveHttp(nodes.all[0])
+    await using web = await serveHttp(nodes.all[0], { secret: false })
     await losses[name](join(nodes.directory, 'a'))
     await untilFailed(cluster)
     await vi.waitFor(() => { expect(warnings.join('\n')).toContain('this node acknowledges nothing more') }, WAIT)

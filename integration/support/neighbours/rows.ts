@@ -116,7 +116,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   'gateway-foundings': {
     title: 'N are founded while the gateway serves them',
     sizes: [100, 300],
-    prepare: [members(async (app, size) => await app.node.serveHttp({ port: 0, namespaces: times(size, namespaceOf) }))],
+    prepare: [members(async (app, size) => await app.node.serveHttp({ secret: false, port: 0, namespaces: times(size, namespaceOf) }))],
     event: [many]
   },
   restart: {
@@ -208,7 +208,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
     sizes: [16, 64],
     prepare: smallRows,
     event: [first(async (app, size) => {
-      await using server = await app.node.serveHttp({ port: 0, namespaces: [namespaceOf(0)] })
+      await using server = await app.node.serveHttp({ secret: false, port: 0, namespaces: [namespaceOf(0)] })
       await app.flood(size, async () => {
         const response = await fetch(`${server.url}/v1/kv?ns=${namespaceOf(0)}&prefix=k/&limit=${PAGE}&values=true`)
         await response.arrayBuffer()

@@ -120,7 +120,7 @@ async function checkPrivate (path: string, what: string): Promise<void> {
 export const httpOptions = {
   http: {
     type: 'string', value: 'ADDRESS:PORT',
-    help: 'serve the probes there, such as 127.0.0.1:8080, and with a secret the HTTP API and the dashboard (other addresses need TLS)'
+    help: 'serve the probes, the HTTP API and the dashboard there, such as 127.0.0.1:8080 (other addresses need a secret and TLS)'
   },
   'secret-file': { type: 'string', value: 'FILE', help: 'file with the secret that HTTP clients need (or set RAFTMESH_SECRET)' },
   'no-secret': { type: 'boolean', help: 'open the HTTP API to every program on this machine, and so to everybody behind a proxy on it' },

@@ -37,6 +37,8 @@ export class RelayServer {
   readonly #reserved = new Map<string, Connection>()
   /** Connections on which a request was served, and whether they failed the last review. */
   readonly #served = new Map<Connection, boolean>()
+  /** Stays true when the last namespace with a key closes. */
+  #hasHadKey = false
   #timer: Timer | undefined
   readonly #counts = { circuits: 0, bytes: 0, refusedForKey: 0, refusedAtLimit: 0 }
 
@@ -72,13 +74,15 @@ export class RelayServer {
 
   /** Returns the keys of which a peer must prove one, or undefined if everybody is served. */
   #keys (): ReadonlyMap<string, EncryptionKey> | undefined {
-    const { isOpen, keys } = this.options
-    return isOpen ? undefined : keysOf(keys === undefined ? this.context.keys().joined : [keys])
+    if (this.options.isOpen) return undefined
+    const keys = keysOf(this.options.keys === undefined ? this.context.keys().joined : [this.options.keys])
+    this.#hasHadKey ||= keys.size > 0
+    return keys
   }
 
   readonly #onHop = async (stream: Stream, connection: Connection): Promise<void> => {
     const { clock, signal: stopping } = this.context
-    if (this.#keys()?.size === 0) {
+    if (this.#keys() !== undefined && !this.#hasHadKey) {
       this.#counts.refusedForKey++
       // The node may be about to join its namespace. A status would tell the peer that its own key is wrong.
       stream.abort(new Error('this relay has no key'))
@@ -195,7 +199,7 @@ export class RelayServer {
     this.#timer = clock.setTimer(REVIEW_MS, this.#review)
     const keys = this.#keys()
     if (keys === undefined) return
-    if (keys.size === 0 && this.#counts.refusedForKey > 0) warnOnce('no key', `This relay has no key, so it serves nobody: ${RELAY_ADVICE}`)
+    if (!this.#hasHadKey && this.#counts.refusedForKey > 0) warnOnce('no key', `This relay has no key, so it serves nobody: ${RELAY_ADVICE}`)
     for (const [connection, hasFailed] of this.#served) {
       const fails = !this.#checker.hasProved(connection, keys)
       if (fails && hasFailed) connection.abort(new Error('the peer has no key of this relay'))

@@ -18,6 +18,13 @@ describe('relays', () => {
     [{ maxCircuits: 0 }, /relay\.maxCircuits/], [{ maxReservations: 1.5 }, /relay\.maxReservations/], [{ encryptionKey: '' }, /at least 32 bytes/]
   ])('refuses the option %j', (option, message) => { expect(() => resolveRelay(option as RelayOptions)).toThrow(message) })
 
+  it('is open only on request', () => {
+    expect([resolveRelay(true)?.isOpen, resolveRelay({ open: true }, false)?.isOpen]).toEqual([false, true])
+    expect(() => resolveRelay(true, false)).toThrow(/has no key.*open: true/)
+    expect(() => resolveRelay({ encryptionKey: undefined })).toThrow('relay.encryptionKey is undefined')
+    expect(() => resolveRelay({ encryptionKey: 'key', open: true })).toThrow('leave one out')
+  })
+
   it('binds a proof to the key, the peer and the relay', () => {
     const [key, otherKey] = [new EncryptionKey(generateEncryptionKey()), new EncryptionKey(generateEncryptionKey())]
     const proofs = [

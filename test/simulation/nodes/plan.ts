@@ -24,6 +24,8 @@ export interface NamespacePlan {
   readonly mode: 'expect' | 'auto'
   /** For groups that are already on the disks: whether the group is provisional, so that it can merge into another one. */
   readonly provisional?: boolean
+  /** Whether the members have an admission function, without which `setRole` limits no peer. */
+  readonly hasRoles?: boolean
   readonly heartbeat: number
   readonly election: number
   readonly snapshotEvery: number

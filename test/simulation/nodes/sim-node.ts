@@ -269,6 +269,7 @@ export class SimNode {
       snapshots: { interval: 150, threshold: plan.snapshotEvery, trailing: plan.trailing, retain: 2 },
       limits: { uncommitted: plan.uncommitted },
       leaseReads: plan.leaseReads,
+      ...plan.hasRoles === true ? { admission: () => true } : {},
       machine: this.world.makeMachine(this),
       // Some outages are longer than this, so members are replaced during a run.
       replaceAfter: 500,

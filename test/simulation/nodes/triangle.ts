@@ -25,7 +25,10 @@ export class Triangle {
     const every = Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every']
     const network = { meanMs: 1, loss: 0, duplicate: 0, reorder: 0, quiet: 0 }
     this.world = new World(1, {
-      plan: { nodes: 3, clients: 1, namespaces: [namespace], drift: 0, network, founded: true, requestMs: REQUEST_MS, meetAfterMs: undefined, every, programs: [], ...plan }
+      plan: {
+        nodes: 3, clients: 1, namespaces: [{ ...namespace, hasRoles: true }], drift: 0, network, founded: true, requestMs: REQUEST_MS,
+        meetAfterMs: undefined, every, programs: [], ...plan
+      }
     })
     const { nodes } = this.world
     const members = nodes.slice(0, 3)

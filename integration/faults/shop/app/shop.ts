@@ -10,16 +10,17 @@ import type { Settings } from './types.js'
 const settings = JSON.parse(process.env.SHOP ?? '') as Settings
 const { name, dataDir, listen, announce, peers, namespace, key, backups, found, reviews } = settings
 const namespaces = reviews === undefined ? [namespace] : [namespace, reviews]
+const secret = 'the secret of the gateway of the shop'
 
 /** Releases without `spawnNode` embed the node, as their own guide says. */
 async function start (): Promise<{ node: RaftNode | SpawnedNode, url: string }> {
   const options = { name, dataDir, listen: [listen], announce: [announce], bootstrap: [...peers], logger }
   if (settings.isSpawned) {
     const node = await (await import('raftmesh/spawn')).spawnNode(options)
-    return { node, url: (await node.serveHttp({ namespaces })).url }
+    return { node, url: (await node.serveHttp({ namespaces, secret })).url }
   }
   const node = await (await import('raftmesh')).createNode(options)
-  return { node, url: (await (await import('raftmesh/gateway')).serveHttp(node, { namespaces })).url }
+  return { node, url: (await (await import('raftmesh/gateway')).serveHttp(node, { namespaces, secret })).url }
 }
 
 function optionsOf (joined: string): Pick<JoinOptions, 'encryptionKey' | 'bootstrap'> {
@@ -29,13 +30,14 @@ function optionsOf (joined: string): Pick<JoinOptions, 'encryptionKey' | 'bootst
 process.on('disconnect', () => process.exit(1)) // The run has ended.
 noteStalls()
 const { node, url } = await start()
+const scrape = async (): Promise<Response> => await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${secret}` } })
 note({ type: 'started', nodePid: 'pid' in node ? node.pid : process.pid })
 
 const closing = new AbortController()
 const probes = createServer((request, response) => {
   if (request.url !== '/metrics') response.writeHead(node.isReady() && !closing.signal.aborted ? 200 : 503).end()
   // The run cannot reach the ports of this network namespace.
-  else void fetch(`${url}/metrics`).then(async metrics => await metrics.text()).then(text => response.end(text), () => response.writeHead(502).end())
+  else void scrape().then(async metrics => await metrics.text()).then(text => response.end(text), () => response.writeHead(502).end())
 }).listen(settings.probeSocket)
 
 const [cluster, reviewsCluster] = await Promise.all([

@@ -37,7 +37,7 @@ interface GroupParts { readonly scrubber: Scrubber, readonly membership: Members
 export interface MemberAdminInit extends MemberSource, LeaderCallsInit {
   readonly member: LeaderCallsInit['member']
   readonly node: LeaderCallsInit['node'] & Pick<NodeContext, 'addresses' | 'balancer' | 'pools'>
-  readonly access: Pick<Access, 'checkRoleHolds'>
+  readonly access: Pick<Access, 'checkRoleHolds' | 'isProvisional'>
   /** See {@link Merger.checkGone}. */
   readonly checkGone: Merger['checkGone']
   /** Returns a client of the members, for use while this node is not one. */

@@ -27,7 +27,7 @@ export function drawRepeats (seed: number): { topics: ReadonlySet<Topic>, plan: 
     ...base,
     nodes,
     clients: 2,
-    namespaces: [{ ...base.namespaces[0], ...snapshots, name: NAME, group: NAME, mode: 'expect', founders, late: [], learners: [] }],
+    namespaces: [{ ...base.namespaces[0], ...snapshots, name: NAME, group: NAME, mode: 'expect', founders, late: [], learners: [], hasRoles: true }],
     network: { ...base.network, meanMs: random.pick([0.3, 1, 5]) },
     requestMs: random.pick([600, 3_000]),
     outageMs: random.pick([50, 200]),

@@ -35,66 +35,67 @@ async function found (namespace: string, admission: JoinOptions['admission'] = '
 const warningsOf = (namespace: string): unknown[] => emitted.mock.calls
   .filter(([message, options]) => JSON.stringify(options).includes('RAFTMESH_ROLE_BYPASS') && String(message).includes(`${namespace} `))
 
-it.each(['member', 'client'] as const)('a %s warns once of limited roles in a group that everybody may join', async kind => {
-  const namespace = `/raft/${kind}`
-  const handle = (await found(namespace))[kind]
+const newPeer = async (): Promise<string> => peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
+const refusal = (text: string): object => ({ name: 'MembershipError', outcome: 'refused', message: expect.stringContaining(text) })
+
+it.each(['member', 'client'] as const)('a %s cannot limit a peer in a group that everybody may join', async kind => {
+  const handles = await found(`/raft/${kind}`)
+  const handle = handles[kind]
   await handle.setRole('*', 'write')
   await handle.setRole('*', 'default', { prefix: 'a' })
   await handle.setRole(`token:ci.zzzzzz.${'a'.repeat(43)}`, 'read')
-  expect(warningsOf(namespace)).toHaveLength(0)
-  await handle.setRole('*', 'write', { prefix: 'a' })
-  expect(warningsOf(namespace)).toHaveLength(1)
-  await handle.setRole(guest.peerId, 'none')
-  expect(warningsOf(namespace)).toHaveLength(1)
+  const before = handles.member.policy()
+  await expect(handle.setRole('*', 'write', { prefix: 'a' })).rejects.toMatchObject(refusal('has no allow-list'))
+  await expect(handle.setRole(guest.peerId, 'none')).rejects.toMatchObject(refusal('has no allow-list'))
+  expect(handles.member.policy()).toEqual(before)
+  expect(warningsOf(`/raft/${kind}`)).toHaveLength(0)
 })
 
-it.each([['list', 'allow-list'], ['function', () => false]] as const)('an admission %s needs no warning', async (name, admission) => {
+it.each([['list', 'allow-list'], ['function', () => false]] as const)('an admission %s allows roles', async (name, admission) => {
   for (const handle of Object.values(await found(`/raft/${name}`, admission))) await handle.setRole('*', 'none')
   expect(warningsOf(`/raft/${name}`)).toHaveLength(0)
 })
 
-it.each(['member', 'client'] as const)('a %s warns of a limited peer on the allow-list, in either order', async kind => {
-  const namespace = `/raft/listed-${kind}`
-  const handle = (await found(namespace, 'allow-list'))[kind]
-  const [first, second] = await Promise.all([1, 2].map(async () => peerIdFromPrivateKey(await generateKeyPair('Ed25519'))))
+it.each(['member', 'client'] as const)('a %s cannot limit a peer on the allow-list, in either order or at once', async kind => {
+  const handle = (await found(`/raft/listed-${kind}`, 'allow-list'))[kind]
+  const [first, second, third] = await Promise.all([1, 2, 3].map(newPeer))
   await handle.authorize(first)
   await handle.setRole(first, 'write')
   await handle.setRole(second, 'write', { queue: 'mail' })
-  expect(warningsOf(namespace)).toHaveLength(0)
+  await expect(handle.setRole(first, 'none')).rejects.toMatchObject(refusal(`keep peer ${first} off the list`))
+  await expect(handle.authorize(second)).rejects.toMatchObject(refusal(`keep peer ${second} off the list`))
+  const both = await Promise.allSettled([handle.authorize(third), handle.setRole(third, 'read')])
+  expect(both.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])
+  await handle.deauthorize(first)
   await handle.setRole(first, 'none')
+})
+
+it.each(['member', 'client'] as const)('a %s may repeat a stored role with a warning, and delete it', async kind => {
+  const namespace = `/raft/stored-${kind}`
+  const { member } = await found(namespace, () => false)
+  await member.setRole('*', 'read')
+  await member.close()
+  const handle = (await found(namespace))[kind]
+  await handle.setRole('*', 'read')
   expect(warningsOf(namespace)).toHaveLength(1)
-  await handle.authorize(second)
-  expect(warningsOf(namespace)).toHaveLength(2)
+  await expect(handle.setRole('*', 'none')).rejects.toMatchObject(refusal('has no allow-list'))
+  await handle.setRole('*', 'default')
 })
 
-it.each(['member', 'client'] as const)('a %s of spawnNode warns once in the application', async kind => {
-  const namespace = `/raft/spawned-${kind}`
-  await using spawned = await spawnNode({ dataDir: join(directory, `spawned-${kind}`) })
-  if (kind === 'client') await (await found(namespace)).member.setRole(spawned.peerId, 'admin')
-  const handle = kind === 'client'
-    ? spawned.client(namespace, { peers: node.addresses() })
-    : await spawned.join(namespace, { admission: 'open', bootstrap: { mode: 'force' } })
-  await handle.setRole('*', 'write', { prefix: 'a' })
-  await handle.setRole(guest.peerId, 'none')
-  await expect.poll(() => warningsOf(namespace), { timeout: 30_000 }).not.toEqual([])
-  await spawned.stop()
-  expect(warningsOf(namespace)).toHaveLength(1)
+it('spawnNode refuses such a role, and an undefined prefix', async () => {
+  await using spawned = await spawnNode({ dataDir: join(directory, 'spawned') })
+  const handle = await spawned.join('/raft/spawned', { admission: 'open', bootstrap: { mode: 'force' } })
+  await expect(handle.setRole(guest.peerId, 'none')).rejects.toMatchObject(refusal('has no allow-list'))
+  await expect(handle.setRole(guest.peerId, 'admin', { prefix: undefined })).rejects.toThrow('prefix of the role admin is undefined')
 })
 
-it('the command line warns', async () => {
-  await found('/raft/cli')
-  const { stderr } = await promisify(execFile)(process.execPath,
-    ['./dist/src/cli/main.js', 'role', '/raft/cli', '*', 'none', '--data', join(directory, 'a')])
-  expect(stderr).toContain('/raft/cli has no allow-list')
-})
-
-it('the command line warns of an empty prefix, and says that the role is for all keys', async () => {
-  await found('/raft/empty', 'allow-list')
-  const { stdout, stderr } = await promisify(execFile)(process.execPath,
-    ['./dist/src/cli/main.js', 'role', '/raft/empty', '*', 'write', '--prefix', '', '--data', join(directory, 'a')])
-  expect(stdout).toBe('* has the role write for all keys\n')
-  expect(stderr).toContain('applies to all keys')
-})
+it.each([[['none'], '/raft/cli has no allow-list'], [['write', '--prefix', ''], 'role write is empty']])(
+  'the command line refuses the role %j', async (role, text) => {
+    if (node.raft.joined('/raft/cli') === undefined) await found('/raft/cli')
+    const args = ['./dist/src/cli/main.js', 'role', '/raft/cli', '*', ...role, '--data', join(directory, 'a')]
+    await expect(promisify(execFile)(process.execPath, args)).rejects.toMatchObject({ stderr: expect.stringContaining(text) })
+  }
+)
 
 it('a client without any role learns the smallest scope for each small request', async () => {
   const { member, client } = await found('/raft/new', 'allow-list')
