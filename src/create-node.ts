@@ -95,7 +95,7 @@ export async function startNode (options: CreateNodeOptions): Promise<InProcessN
   const invalid: Error[] = []
   const bootstrap = parseBootstrap(options.bootstrap ?? [], error => { invalid.push(error) })
   const listen = listenAddresses(options, bootstrap)
-  const relay = resolveRelay(options.relay)
+  const relay = resolveRelay(options.relay, options.dataDir !== undefined)
   if (relay !== undefined && (options.libp2p?.addresses?.listen ?? listen).length === 0) {
     throw new InvalidArgumentError("A relay must listen, and this node does not: set the option listen, for example to ['0.0.0.0:4001']")
   }
@@ -163,7 +163,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
         isBootstrap: id => entryPoints().some(({ peer }) => peer === id),
         keys: () => raft?.keys() ?? { joined: [], clients: [] },
         log: logger.forComponent('raft:relay'),
-        warn: (message, subject) => { logger.warn(message, subject === 'open' ? 'openRelay' : 'relay') }
+        warn: message => { logger.warn(message, 'relay') }
       })
     },
     raft: components => raft = new RaftService(withLogger(components, loggerOf(components.logger)), {

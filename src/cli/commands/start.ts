@@ -87,7 +87,10 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   }
   // Before the namespaces are joined, so that /ready can tell that they are not.
   await using web = http === undefined ? undefined : await (await import('../../gateway/index.js')).serveHttp(node, http)
-  if (web !== undefined) tell('http', { url: web.url }, () => [`  HTTP API and dashboard at ${web.url}`])
+  if (web !== undefined) {
+    const offer = http?.secret === undefined ? 'probes (the HTTP API needs --secret-file or --no-secret)' : 'HTTP API and dashboard'
+    tell('http', { url: web.url }, () => [`  ${offer} at ${web.url}`])
+  }
   if (metrics !== undefined) {
     const url = `${(await node.serveHttp({ ...metrics, metricsOnly: true })).url}/metrics`
     tell('metrics', { url }, () => [`  metrics at ${url}`])
