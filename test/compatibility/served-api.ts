@@ -46,10 +46,11 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
     await cluster.queue('queue').push('item')
     await cluster.cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once' })
     await cluster.cron.run('job', () => {})
-    await using server = await serveHttp(node)
+    const secret = 'the secret of the gateway in this report'
+    await using server = await serveHttp(node, { secret, admin: false })
     const request = async (route: string): Promise<{ status: number, text: string }> => {
       const [method, path = ''] = route.split(' ')
-      const response = await fetch(server.url + path, { method })
+      const response = await fetch(server.url + path, { method, headers: { authorization: `Bearer ${secret}` } })
       return { status: response.status, text: await response.text() }
     }
     const deadline = Date.now() + 10_000
