@@ -199,7 +199,9 @@ export class RelayServer {
     this.#timer = clock.setTimer(REVIEW_MS, this.#review)
     const keys = this.#keys()
     if (keys === undefined) return
-    if (!this.#hasHadKey && this.#counts.refusedForKey > 0) warnOnce('no key', `This relay has no key, so it serves nobody: ${RELAY_ADVICE}`)
+    if (!this.#hasHadKey && this.#counts.refusedForKey > 0) {
+      warnOnce('no key', `This relay has no key, so it serves nobody: ${RELAY_ADVICE}`)
+    }
     for (const [connection, hasFailed] of this.#served) {
       const fails = !this.#checker.hasProved(connection, keys)
       if (fails && hasFailed) connection.abort(new Error('the peer has no key of this relay'))
