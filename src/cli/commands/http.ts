@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../../errors.js'
-import { openToOthers } from '../../base/owner-only.js'
+import { isOwnPublicFile, openToOthers } from '../../base/owner-only.js'
 import { tryDecodeText } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
 import { UsageError } from '../usage-error.js'
@@ -16,7 +16,7 @@ export async function httpServerOptions (parsed: Parsed, namespaces: readonly st
   const served = servedOf(parsed, pool === undefined ? namespaces : [...namespaces, pool])
   return {
     ...parseAddress(at, '--http'),
-    secret: await secretOf(parsed, 'secret-file', 'RAFTMESH_SECRET_FILE') ?? (process.env['RAFTMESH_SECRET'] || undefined),
+    ...await gatewaySecretOf(parsed),
     ...await tlsOf(parsed),
     proxies: parsed.list('http-proxy'),
     namespaces: served.filter(name => name !== pool),
@@ -40,7 +40,7 @@ export async function metricsServerOptions (parsed: Parsed, http?: HttpServerOpt
     throw new UsageError('--metrics-secret-file has the secret of the HTTP API, which allows writes: create another one', 'start')
   }
   const { tls, tlsFiles } = http ?? await tlsOf(parsed)
-  return { ...parseAddress(at, '--metrics'), secret, tls, tlsFiles }
+  return { ...parseAddress(at, '--metrics'), ...secret === undefined ? {} : { secret }, tls, tlsFiles }
 }
 
 function parseAddress (text: string, flag: string): { host: string, port: number } {
@@ -63,6 +63,17 @@ function servedOf (parsed: Parsed, namespaces: readonly string[]): readonly stri
   return named.length > 0 ? named : namespaces
 }
 
+async function gatewaySecretOf (parsed: Parsed): Promise<Pick<HttpServerOptions, 'secret'>> {
+  const secret = await secretOf(parsed, 'secret-file', 'RAFTMESH_SECRET_FILE') ?? (process.env['RAFTMESH_SECRET'] || undefined)
+  if (parsed.flag('no-secret')) {
+    if (secret === undefined) return { secret: false }
+    throw new UsageError('--no-secret contradicts --secret-file or RAFTMESH_SECRET: leave one out', 'start')
+  }
+  if (secret !== undefined) return { secret }
+  if (parsed.flag('http-admin')) throw new UsageError('--http-admin needs --secret-file, or --no-secret if no proxy leads here', 'start')
+  return {}
+}
+
 async function secretOf (parsed: Parsed, option: string, variable: string): Promise<string | undefined> {
   const path = parsed.text(option)
   if (path === undefined) return undefined
@@ -70,7 +81,7 @@ async function secretOf (parsed: Parsed, option: string, variable: string): Prom
   const secret = (await readText(path, 'the secret in')).trim()
   // An empty file must not start a gateway that is open to everyone on this machine.
   if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --${option}`)
-  await warnIfOpen(path, 'secret')
+  await checkPrivate(path, 'secret')
   return secret
 }
 
@@ -81,7 +92,7 @@ async function tlsOf (parsed: Parsed): Promise<Pick<HttpServerOptions, 'tls' | '
   refuseSecretAsPath(cert, '--http-cert or RAFTMESH_HTTP_CERT')
   refuseSecretAsPath(key, '--http-key or RAFTMESH_HTTP_KEY')
   const tls = { cert: await readPem(cert, 'certificate'), key: await readPem(key, 'private key') }
-  await warnIfOpen(key, 'private key')
+  await checkPrivate(key, 'private key')
   // A pipe can be read only once.
   const areFiles = (await Promise.all([stat(cert), stat(key)])).every(file => file.isFile())
   return areFiles ? { tlsFiles: { cert, key } } : { tls }
@@ -96,20 +107,23 @@ async function readPem (path: string, what: string): Promise<string | Buffer> {
   return text ?? bytes
 }
 
-/** Only warns, because Docker and Kubernetes mount secrets readable for everybody in the container. */
-async function warnIfOpen (path: string, what: string): Promise<void> {
+/** A read-only file only gets a warning, because Docker and Kubernetes mount secrets so, readable for everybody in the container. */
+async function checkPrivate (path: string, what: string): Promise<void> {
   const problem = await openToOthers(path)
   if (problem === undefined) return
-  warnOnce('RAFTMESH_OPEN_FILE', `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`)
+  const message = `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`
+  if (await isOwnPublicFile(path)) throw new InvalidArgumentError(message)
+  warnOnce('RAFTMESH_OPEN_FILE', message)
 }
 
 /** Options of `start` for the HTTP gateway and the metrics. */
 export const httpOptions = {
   http: {
     type: 'string', value: 'ADDRESS:PORT',
-    help: 'serve the HTTP API and the dashboard there, such as 127.0.0.1:8080 (other addresses need a secret and TLS)'
+    help: 'serve the probes, the HTTP API and the dashboard there, such as 127.0.0.1:8080 (other addresses need a secret and TLS)'
   },
   'secret-file': { type: 'string', value: 'FILE', help: 'file with the secret that HTTP clients need (or set RAFTMESH_SECRET)' },
+  'no-secret': { type: 'boolean', help: 'open the HTTP API to every program on this machine, and so to everybody behind a proxy on it' },
   'http-cert': { type: 'string', value: 'FILE', help: 'serve HTTPS with this certificate (PEM); a renewed one is used without a restart' },
   'http-key': { type: 'string', value: 'FILE', help: 'private key of the certificate (PEM)' },
   'http-proxy': {
@@ -129,7 +143,7 @@ export const httpOptions = {
   'http-namespace-rate': {
     type: 'string', value: 'N', least: 1, help: 'requests per second from the access tokens of one namespace (default: no limit)'
   },
-  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even without a secret' },
+  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even with --no-secret' },
   metrics: {
     type: 'string', value: 'ADDRESS:PORT',
     help: 'serve only /metrics there, for all namespaces and pools, such as 0.0.0.0:9464 (HTTPS with --http-cert)'

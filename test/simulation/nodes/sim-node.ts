@@ -270,6 +270,7 @@ export class SimNode {
       limits: { uncommitted: plan.uncommitted },
       leaseReads: plan.leaseReads,
       ...plan.join,
+      ...plan.hasRoles === true ? { admission: () => true } : {},
       machine: this.world.makeMachine(this),
       // Some outages are longer than this, so members are replaced during a run.
       replaceAfter: 500,
