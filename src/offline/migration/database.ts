@@ -22,7 +22,7 @@ export async function openDatabase (path: string, { createIfMissing = false } = 
     const level = new Level<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view', createIfMissing })
     await level.open()
     await keepOwnerOfDatabase(path)
-    const store = new LevelOrderedStore(level, damage)
+    const store = new LevelOrderedStore(level, damage, lock.flushDrive)
     return { store, [Symbol.asyncDispose]: async () => { await store.close().finally(lock.release) } }
   } catch (error) {
     await lock.release()

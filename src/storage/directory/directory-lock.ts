@@ -3,6 +3,7 @@ import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { Level } from 'level'
+import { syncFile } from '../../base/file-handles.js'
 import { StoreInUseError } from '../../errors.js'
 import { directoryName } from './directory-name.js'
 import { diskError, levelCode } from './disk-errors.js'
@@ -15,6 +16,11 @@ export interface DirectoryLock extends AsyncDisposable {
   release: () => Promise<void>
   /** Returns whether the directory was deleted since. False where the operating system does not tell. */
   isDeleted: () => Promise<boolean>
+  /**
+   * Makes LevelDB's synced writes durable on macOS, and is undefined elsewhere. LevelDB calls `fsync`, which leaves them in the drive's
+   * cache there. For Node's sync functions, libuv uses F_FULLFSYNC, which flushes that cache with the writes to all files.
+   */
+  readonly flushDrive: (() => Promise<void>) | undefined
 }
 
 type Release = () => Promise<void>
@@ -53,7 +59,8 @@ export async function lockDirectory (path: string): Promise<DirectoryLock> {
   let released: Promise<void> | undefined
   const release = async (): Promise<void> => { await (released ??= keepOwnerOfDatabase(path).then(unlock)) }
   const isDeleted = async (): Promise<boolean> => (await directory?.stat())?.nlink === 0
-  return { release, isDeleted, [Symbol.asyncDispose]: release }
+  const flushDrive = process.platform === 'darwin' && directory !== undefined ? async () => { await syncFile(directory) } : undefined
+  return { release, isDeleted, flushDrive, [Symbol.asyncDispose]: release }
 }
 
 /**

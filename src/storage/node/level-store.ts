@@ -90,8 +90,11 @@ export class LevelOrderedStore implements OrderedStore {
   /** Resolves when the search for a damaged block has ended. Undefined if none is running. */
   #searching: Promise<void> | undefined
 
-  /** @param damage - ranges that must not be read. Without it, damaged blocks are neither isolated nor remembered */
-  constructor (level: RootLevel, private readonly damage?: DamagedRows) {
+  /**
+   * @param damage - ranges that must not be read. Without it, damaged blocks are neither isolated nor remembered
+   * @param flushDrive - completes each synced write: see `DirectoryLock.flushDrive`
+   */
+  constructor (level: RootLevel, private readonly damage?: DamagedRows, private readonly flushDrive?: () => Promise<void>) {
     this.#level = level
     this.#batches = new LevelBatchPool(level, 2)
     this.#largeBatches = new LevelBatchPool(level, 1)
@@ -444,6 +447,7 @@ export class LevelOrderedStore implements OrderedStore {
       }
       try {
         await gathered.chain.write({ sync: gathered.sync })
+        if (gathered.sync && this.flushDrive !== undefined) await this.flushDrive()
       } catch (error) {
         if (levelCode(error) === 'LEVEL_CORRUPTION') this.#suspect()
         this.#poison(error as Error)

@@ -148,7 +148,7 @@ export class NodeStore implements AsyncDisposable {
       const damage = await DamagedRows.open(path, { signal: options.signal, onProgress: (options as OpenOptions)[ON_CHECKED] })
       level = await openLevel(path)
       await keepOwnerOfDatabase(path)
-      const inLevel = new LevelOrderedStore(level, damage)
+      const inLevel = new LevelOrderedStore(level, damage, lock.flushDrive)
       // Before the journal is opened, because a directory that is refused must stay as its own version left it.
       await checkFormat(inLevel, path, keepFormat)
       journal = await Journal.open(path)

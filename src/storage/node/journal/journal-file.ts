@@ -17,7 +17,7 @@ const FORMAT = 1
  * Whether a write with O_DSYNC is durable, which saves a second call. On macOS, it stays in the drive's cache, and only Node's sync
  * functions flush that. Windows has no such flag.
  */
-const WRITES_SYNC = process.platform === 'linux'
+const writesSync = (): boolean => process.platform === 'linux'
 
 /** How much a file grows at a time, in bytes. */
 const LEAST_GROWTH = 64 * 1024
@@ -50,7 +50,7 @@ export class JournalFile {
 
   /** @param buffers - memory for the record that is being written. Files can share it, if only one of them is written at a time */
   static async open (path: string, number: number, buffers: Arena): Promise<JournalFile> {
-    const handle = await open(path, constants.O_RDWR | constants.O_CREAT | (WRITES_SYNC ? constants.O_DSYNC : 0), 0o600)
+    const handle = await open(path, constants.O_RDWR | constants.O_CREAT | (writesSync() ? constants.O_DSYNC : 0), 0o600)
     await keepOwner(path)
     const file = new JournalFile(number, handle, buffers)
     file.#size = (await handle.stat()).size
@@ -96,7 +96,7 @@ export class JournalFile {
     buffer.fill(0, at + size)
     for (let done = 0; done < buffer.length;) done += await this.#write(buffer, done, from + done)
     this.buffers.clear()
-    if (!WRITES_SYNC) await this.#sync()
+    if (!writesSync()) await this.#sync()
     this.#size = Math.max(this.#size, from + buffer.length)
     this.end += size
   }
