@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { client, isAlive, mesh, NS, orphans, outsider, run, sh, useLockProcesses } from './lock-processes.js'
 
 describe('locks of real processes', () => {
@@ -46,6 +46,21 @@ describe('locks of real processes', () => {
     }
     expect(await holder.exit).toBe(1)
     while (await isAlive(pid));
+  })
+
+  it.each(['', 'SIGTERM', 'SIGTSTP'] as const)('ends its command and all descendants at SIGKILL, before the next holder starts (signal before: %j)', async first => {
+    const name = `killed-${first}`
+    // In the command's group, in a group of its own, and in a session of its own whose parent ends with SIGTERM.
+    const sleeper = 'sh -c \'trap "" TERM; echo $$; exec sleep 600\''
+    const holder = run(name, '--ttl', '3000', '--grace', '1000', ...sh(`${sleeper} & timeout 600 ${sleeper} & setsid ${sleeper} & echo $$; wait`))
+    await vi.waitUntil(() => holder.lines.length === 4, 60_000)
+    orphans.push(...holder.lines.map(Number))
+    const living = async (): Promise<number> => (await Promise.all(orphans.map(isAlive))).filter(Boolean).length
+    if (first !== '') holder.child.kill(first)
+    if (first === 'SIGTERM') while (await living() === 4);
+    holder.child.kill('SIGKILL')
+    await using next = await client.lock(name)
+    expect([await living(), next.signal.aborted]).toEqual([0, false])
   })
 
   it('keeps the holder and the order of the waiting processes when the leader is killed', async () => {

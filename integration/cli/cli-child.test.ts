@@ -86,6 +86,14 @@ describe('runCommand', () => {
     expect(await run('sleep 60 > /dev/null & echo $! > "$PID_FILE"; exit 3')).toBe(3)
     expect(await isAlive(await written(pidFile))).toBe(true)
   })
+
+  it.runIf(process.platform === 'linux')('leaves no watchdog behind', async () => {
+    const children = async (): Promise<string> => await readFile(`/proc/self/task/${process.pid}/children`, 'utf8')
+    const before = await children()
+    await run('true')
+    await runCommand([join(directory, 'nothing')], { env: {}, until: [], output })
+    expect(await children()).toBe(before)
+  })
 })
 
 describe('runCommand on Windows', () => {

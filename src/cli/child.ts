@@ -5,6 +5,7 @@ import { LinkedSignal } from '../base/async/signals.js'
 import { messageOf } from '../errors.js'
 import { supervisedCommands } from './job-control.js'
 import { PosixProcessTree, WindowsProcessTree } from './process-tree.js'
+import { Watchdog } from './watchdog.js'
 import type { Output } from './output.js'
 import type { ChildProcess } from 'node:child_process'
 
@@ -39,9 +40,9 @@ export interface CommandOptions {
 /**
  * Runs a command and returns its exit code, or 128 plus the number of the signal that ended it, like a shell. When a signal of `until`
  * aborts, the command and all processes that it has started get SIGTERM, then SIGKILL, and none of them is left when this resolves. They
- * also stop and end with this process, unless it gets SIGSTOP or SIGKILL. Rejects if a signal has aborted before the start.
+ * also end with this process, and stop with it unless it gets SIGSTOP. Rejects if a signal has aborted before the start.
  *
- * Windows has no SIGTERM, so the processes are killed at once there.
+ * Windows has no SIGTERM, so the processes are killed at once there. It has no watchdog either.
  */
 export async function runCommand (
   [command = '', ...args]: readonly string[],
@@ -52,6 +53,10 @@ export async function runCommand (
   for (const signal of until) signal.throwIfAborted()
   using linked = new LinkedSignal(until)
   const running = supervisedCommands()
+  // Before the command, so that the command does not run unwatched while the watchdog starts.
+  await using watchdog = platform === 'win32' ? undefined : new Watchdog(cause => {
+    output.err(`raftmesh: ${command} will run on if raftmesh gets SIGKILL, because its watchdog cannot start: ${cause}`)
+  })
   // Its own process group, so that signals reach everything that a shell has started. Node.js makes one only with a new session, which has
   // no /dev/tty and gets no signals from the terminal. Windows has no such groups, and would open a new console.
   const child = start(command, args, {
@@ -59,6 +64,7 @@ export async function runCommand (
     stdio: [input === undefined ? 'inherit' : 'pipe', onOutput === undefined ? 'inherit' : 'pipe', 'inherit'],
     env: { ...process.env, ...env }
   })
+  if (child.pid !== undefined) watchdog?.watch(child.pid)
   // A command need not read its input.
   child.stdin?.on('error', () => {})
   child.stdin?.end(input)
@@ -73,7 +79,7 @@ export async function runCommand (
   if (child.pid === undefined) return await ended
   const { pid } = child
   const warn = (cause: string): void => { output.err(`raftmesh: cannot end all processes of ${command} (pid ${pid}): ${cause}`) }
-  const tree = platform === 'win32' ? new WindowsProcessTree(child, warn) : new PosixProcessTree(pid, graceMs, warn)
+  const tree = watchdog === undefined ? new WindowsProcessTree(child, warn) : new PosixProcessTree(pid, graceMs, warn, watchdog)
   const onFailure = (error: unknown): void => {
     output.err(`raftmesh: killed ${command} (pid ${pid}), because its lease was not renewed after the suspension: ${messageOf(error)}`)
   }

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '../base/async/clock.js'
 import type { Timer } from '../base/async/clock.js'
+import type { Watchdog } from './watchdog.js'
 import type { ChildProcess } from 'node:child_process'
 
 const LOOK_MS = 20
@@ -43,7 +44,10 @@ export class PosixProcessTree implements ProcessTree {
   #suspension: symbol | undefined
   #timer: Timer | undefined
 
-  constructor (private readonly leader: number, private readonly graceMs: number, private readonly warn: (cause: string) => void) {
+  constructor (
+    private readonly leader: number, private readonly graceMs: number, private readonly warn: (cause: string) => void,
+    private readonly watchdog: Watchdog
+  ) {
     this.#groups = new Set([leader])
   }
 
@@ -80,7 +84,10 @@ export class PosixProcessTree implements ProcessTree {
 
   /** Sends a signal to all groups. Returns false if no process is left. */
   #signal (signal: NodeJS.Signals | 0): boolean {
-    if (signal !== 0) for (const group of groupsUnder(this.leader)) this.#groups.add(group)
+    for (const group of signal === 0 ? [] : groupsUnder(this.leader)) {
+      if (!this.#groups.has(group)) this.watchdog.watch(group)
+      this.#groups.add(group)
+    }
     for (const group of this.#groups) {
       try {
         process.kill(-group, signal)
