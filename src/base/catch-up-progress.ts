@@ -21,7 +21,7 @@ export const NO_ROOM_TO_JOIN = 'this node cannot join, because its disk is full'
 
 /** Describes the progress for people. The text names no peer and no namespace, so that every probe may show it. */
 export function describeCatchUp ({ phase, done, total, lacksRoom }: CatchUpProgress): string {
-  if (lacksRoom === true) return 'the snapshot does not fit on its disk, which needs free room for twice the data: enlarge the disk'
+  if (lacksRoom === true) return 'the snapshot does not fit on its disk, which needs its reserve plus twice the data: enlarge the disk'
   const part = total === undefined || total === 0 ? '' : `: ${Math.floor(100 * done / total)} %`
   switch (phase) {
     case 'waiting': return 'waiting for a snapshot'

@@ -15,5 +15,5 @@ export async function roomOf ({ dataDir, store }: NodeStore): Promise<DiskRoom> 
     for (const range of ranges) await store.compactGarbage(range, { signal })
   }
   await measure()
-  return { bytes: () => bytes, measure, reclaim }
+  return { bytes: () => bytes, measure, reclaim, headroomCheck: () => () => true }
 }

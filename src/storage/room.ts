@@ -9,7 +9,15 @@ export interface DiskRoom {
   readonly measure: () => Promise<void>
   /** Returns the space of deleted data to the file system. On a running node, it never rejects. */
   readonly reclaim: () => Promise<void>
+  /** Returns the check for an attempt that begins now. */
+  readonly headroomCheck: () => HeadroomCheck
 }
+
+/**
+ * Returns whether an attempt may go on without making the node short of space, or full if it was short before. `taken` is the space that
+ * the attempt has taken, and `unmeasured` the size of its writes since the last measurement.
+ */
+export type HeadroomCheck = (taken: number, unmeasured: number) => boolean
 
 /** The room of a running node, which also takes log entries. */
 export interface NodeRoom extends DiskRoom {
@@ -20,7 +28,8 @@ export interface NodeRoom extends DiskRoom {
 }
 
 export const UNLIMITED_ROOM: NodeRoom = {
-  bytes: () => Infinity, measure: async () => {}, reclaim: async () => {}, isFull: () => false, admit: () => true
+  bytes: () => Infinity, measure: async () => {}, reclaim: async () => {}, headroomCheck: () => () => true,
+  isFull: () => false, admit: () => true
 }
 
 /** One attempt to store a state. */
@@ -50,7 +59,7 @@ export function bytesOfRows ({ bytes, storedBytes }: Pick<SnapshotManifest, 'byt
 export const isSealed = ({ atRest }: Pick<GroupStorage, 'atRest'>): boolean => atRest.key !== undefined
 
 /**
- * Ends the attempts to store a received or restored state before they fill the disk, and pauses between them.
+ * Ends the attempts to store a received or restored state before they make the node short of space, and pauses between them.
  *
  * No size that is known in advance tells what a state takes, because that depends on sealing and on LevelDB's compression. So the guard
  * measures how much room has gone. It counts at most what the attempt has written, because other namespaces take room too.
@@ -74,10 +83,12 @@ export class RoomGuard {
     const awaited = this.#lacked !== undefined && startedAt < this.#lacked.until ? this.#lacked.bytes : 0
     if (room.bytes() < Math.max(leastBytes, awaited)) throw this.refusal()
     let [written, measuredAt, measured, most] = [0, 0, 0, 0]
+    const hasHeadroom = room.headroomCheck()
+    const isHarmless = (bytes: number): boolean => hasHeadroom(Math.min(written, most - measured), written + bytes - measuredAt)
     let failure: { readonly lacked: { until: number }, readonly until: number } | undefined
     return {
       take: async bytes => {
-        if (written + bytes - measuredAt >= Math.min(measured * UNMEASURED.part, UNMEASURED.bytes)) {
+        if (written + bytes - measuredAt >= Math.min(measured * UNMEASURED.part, UNMEASURED.bytes) || !isHarmless(bytes)) {
           await room.measure()
           measuredAt = written
           measured = room.bytes()
@@ -85,7 +96,7 @@ export class RoomGuard {
         }
         written += bytes
         const left = Math.min(room.bytes(), measured - (written - measuredAt))
-        if (left === Infinity || left >= Math.min(written, most - left, spareBytes)) return
+        if (left === Infinity || (left >= Math.min(written, most - left, spareBytes) && isHarmless(0))) return
         // The pause lasts until the space has returned. Otherwise each attempt would take half of what the one before has left.
         const lacked = this.#lacked = { bytes: 2 * most, until: Infinity }
         failure = { lacked, until: clock.now() + PAUSE_FACTOR * (clock.now() - startedAt) }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { DiskFullError } from '../../src/errors.js'
-import { RoomGuard, WORKING_BYTES } from '../../src/storage/index.js'
+import { RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../../src/storage/index.js'
 import type { RoomClaim } from '../../src/storage/index.js'
 
 const MIB = 1 << 20
@@ -16,7 +16,8 @@ function diskOf (free: number) {
     disk.garbage = 0
     await measure()
   }
-  const guard = new RoomGuard({ bytes: () => disk.measured, measure, reclaim }, { now: () => disk.now }, () => new DiskFullError('no room'))
+  const room = { ...UNLIMITED_ROOM, bytes: () => disk.measured, measure, reclaim }
+  const guard = new RoomGuard(room, { now: () => disk.now }, () => new DiskFullError('no room'))
   /** Writes one MiB in each ms, which takes `ratio` MiB of the disk. Returns how many the guard has allowed. */
   const write = async (claim: RoomClaim, count: number, ratio = 1): Promise<number> => {
     for (let done = 0; done < count; done++, disk.now++) {

@@ -7,6 +7,8 @@ import type { Cluster, RaftNode } from '../../../src/index.js'
 const [dataDir] = process.argv.slice(2)
 let node: RaftNode
 const clusters = new Map<string, Cluster>()
+const refusals: string[] = []
+let writer: NodeJS.Timeout | undefined
 const keyed = (encryptionKey: string | undefined) => encryptionKey === undefined ? {} : { encryptionKey }
 
 const steps = {
@@ -17,6 +19,14 @@ const steps = {
     clusters.set(namespace, await node.join(namespace, { bootstrap: { mode }, ...keyed(key) }))
   },
   async set (namespace: string) { await clusters.get(namespace)?.set('key', 'value') },
+  /** Writes until `refusals` is called. */
+  async keepWriting (namespace: string) {
+    writer = setInterval(() => { steps.set(namespace).catch((error: unknown) => { refusals.push(asError(error).message) }) }, 20)
+  },
+  async refusals () {
+    clearInterval(writer)
+    return refusals
+  },
   async has (namespace: string, key: string) {
     const cluster = clusters.get(namespace) as Cluster
     return cluster.stats().appliedIndex > 0 && await cluster.get(key, { consistency: 'stale' }) !== undefined

@@ -17,6 +17,8 @@ const MIB = 1 << 20
 const DISK = 320 * MIB
 /** The free space of a disk with its ballast. */
 const FREE = 96 * MIB
+/** Free space that takes a small state, its compaction and the reserve. */
+const ENOUGH = 136 * MIB
 /** Free space of which a large state takes more than half. */
 const TIGHT = 190 * MIB
 const wait = { timeout: 120_000, interval: 100 }
@@ -67,11 +69,11 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
   }
 
   /** Starts a process with a file system of its own. */
-  async function startSmall (free = FREE) {
+  async function startSmall (free = FREE, size = DISK) {
     const mount = join(nodes.directory, `disk-${count++}`)
     await mkdir(mount)
     const program = [process.execPath, programPath('integration/long/storage/small-disk-process.js'), join(mount, 'data')]
-    const script = `mount -t tmpfs -o size=${DISK} tmpfs "$0" && exec "$@"`
+    const script = `mount -t tmpfs -o size=${size} tmpfs "$0" && exec "$@"`
     const child = spawn('unshare', [...UNSHARE, 'sh', '-c', script, mount, ...program], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'], serialization: 'advanced'
     })
@@ -82,7 +84,7 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
     })
     await once(child, 'message')
     const disk = `/proc/${child.pid}/root${mount}`
-    await writeFile(join(disk, 'ballast'), Buffer.alloc(DISK - free))
+    await writeFile(join(disk, 'ballast'), Buffer.alloc(size - free))
     const small = {
       /** The least free space that was seen. */
       least: Infinity,
@@ -103,14 +105,15 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
   }
 
   describe.each(['stream', 'stored snapshot'])('that gets a %s', kind => {
-    async function joinSmall (state: State, free?: number) {
+    async function joinSmall (state: State, free?: number, size?: number) {
       const offers = vi.spyOn(SnapshotSendQueue.prototype, 'send')
       // The leader then acts as in a group with older members.
       if (kind !== 'stream') vi.spyOn(NEEDED_SETS, 'streamedSnapshots', 'get').mockReturnValue(Infinity as never)
       onTestFinished(() => { vi.restoreAllMocks() })
-      const [{ namespace, key }, small] = [await found(state), await startSmall(free)]
+      const [{ namespace, key }, small] = [await found(state), await startSmall(free, size)]
       await small.do('start', nodes.all[0].addresses().map(String))
       await small.do('join', '/raft/other', 'force')
+      await small.do('keepWriting', '/raft/other')
       await small.do('join', namespace, 'join', key)
       const caughtUp = async (): Promise<void> => { await expect.poll(async () => await small.do('has', namespace, 'last'), wait).toBe(true) }
       return { small, offers, caughtUp }
@@ -121,16 +124,24 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
       await expect.poll(() => offers.mock.calls.length, wait).toBeGreaterThan(8)
       expect(await small.do('failure')).toBeUndefined()
       await expect.poll(small.free, wait).toBeGreaterThan(FREE * 0.8)
-      await small.do('set', '/raft/other')
+      expect(await small.do('refusals')).toEqual([])
       // LevelDB's own work on the last writes takes a part of what the attempt has left.
       expect(small.least).toBeGreaterThan(kind === 'stream' ? FREE / 4 : 4 * MIB)
       await small.enlarge()
       await caughtUp()
     })
 
-    it.each([...FITTING, ...kind === 'stream' ? [] : ['large and sealed' as const]])('takes a state that is %s', async state => {
-      const { caughtUp, offers } = await joinSmall(state, FITTING.includes(state) ? FREE : TIGHT)
+    it('refuses no write of its other namespace on a disk of 100 MiB', async () => {
+      const { small, offers } = await joinSmall('large and sealed', 100 * MIB, 100 * MIB)
+      await expect.poll(() => offers.mock.calls.length, wait).toBeGreaterThan(8)
+      await expect.poll(small.free, wait).toBeGreaterThan(80 * MIB)
+      expect(await small.do('refusals')).toEqual([])
+    })
+
+    it.each(FITTING)('takes a state that is %s', async state => {
+      const { small, caughtUp, offers } = await joinSmall(state, state === 'small and sealed' ? ENOUGH : FREE)
       await caughtUp()
+      expect(await small.do('refusals')).toEqual([])
       expect(offers).toHaveBeenCalled()
     })
   })
@@ -206,7 +217,7 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
   })
 
   it('restores in a pool a state that is small and sealed', async () => {
-    const [{ key, backup }, small] = [await found('small and sealed'), await startSmall()]
+    const [{ key, backup }, small] = [await found('small and sealed'), await startSmall(ENOUGH)]
     await small.do('start', [])
     await small.do('restoreInPool', await backup(), key)
     expect(await small.do('failure')).toBeUndefined()

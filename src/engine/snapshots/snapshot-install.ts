@@ -177,7 +177,7 @@ export class SnapshotInstalls {
 
   /**
    * The size of a stream is not known in advance. So it ends when it has taken half of the free room, which leaves the rest for
-   * compactions and for the other namespaces.
+   * compactions and for the other namespaces, or earlier if it would make the node short of space.
    */
   #openStream (offer: SnapshotOffer): IncomingStream {
     const [{ clock }, { namespace }] = [this.#host, this.#storage]

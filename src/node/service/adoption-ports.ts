@@ -52,7 +52,9 @@ export class NodeAdoptionPorts implements AdoptionPorts {
   }
 
   async keep (id: string, { position, data, last }: BackupPiece, options: JoinOptions): Promise<void> {
-    if (this.#room.bytes() < SPACE_FACTOR * (position + 1) * data.length) throw noRoomForBackup()
+    await this.#room.measure()
+    const kept = position * data.length
+    if (this.#room.bytes() < SPACE_FACTOR * (kept + data.length) || !this.#room.headroomCheck()(kept, data.length)) throw noRoomForBackup()
     const backup = new IncomingBackup(this.#store, id)
     await backup.write(position, data)
     if (!last) return

@@ -234,7 +234,7 @@ export class AssembledNode {
       store, network: network.links, clock, scheduler, random, options, logger: logger.forComponent('raft:engine'),
       room: {
         bytes: () => room().bytes(), measure: () => room().measure(), reclaim: () => room().reclaim(),
-        isFull: () => room().isFull(), admit: bytes => room().admit(bytes)
+        headroomCheck: () => room().headroomCheck(), isFull: () => room().isFull(), admit: bytes => room().admit(bytes)
       },
       onFailure: failure => {
         // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.

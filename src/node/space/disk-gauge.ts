@@ -3,7 +3,7 @@ import { messageOf } from '../../errors.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 import type { DiskStats } from '../../api/api.js'
-import type { DiskSize } from '../../storage/index.js'
+import type { DiskSize, HeadroomCheck } from '../../storage/index.js'
 
 export interface DiskGaugeInit {
   readonly clock: Clock
@@ -39,6 +39,7 @@ export class DiskGauge {
   readonly #repeater: Repeater
   #size: DiskSize | undefined
   #state: DiskStats['state'] = 'ok'
+  #workingBytes = 0
   #heldBytes = 0
   /** Size of all entries that were admitted, and the size up to which the last measurement has room for them. */
   #admitted = 0
@@ -80,6 +81,18 @@ export class DiskGauge {
     return Math.max(0, this.#state === 'ok' ? (this.usableBytes ?? 0) - this.reserveBytes : this.room - this.#heldBytes)
   }
 
+  /**
+   * The check keeps `state` from getting worse than it is now. The working space counts a second time, as far as the attempt may have
+   * caused it: while a compaction runs, its output has taken that space, and the store still asks for all of it.
+   */
+  headroomCheck (): HeadroomCheck {
+    const wasOk = this.#state === 'ok'
+    return (taken, unmeasured) => {
+      if (wasOk && this.#state !== 'ok') return false
+      return this.headroom >= Math.min(taken, this.#workingBytes) + ENTRY_COPIES * unmeasured
+    }
+  }
+
   /** The space that must be freed before `state` is `ok`. */
   get missingBytes (): number { return Math.max(0, this.reserveBytes - (this.usableBytes ?? Infinity)) }
 
@@ -108,7 +121,8 @@ export class DiskGauge {
   #update (size: DiskSize | undefined, workingBytes: number): void {
     const before = this.#state
     this.#size = size
-    this.#heldBytes = Math.max(0, Math.ceil(Math.min(workingBytes, MAX_WORKING_BYTES) - this.reserveBytes * LAST_PART))
+    this.#workingBytes = Math.min(workingBytes, MAX_WORKING_BYTES)
+    this.#heldBytes = Math.max(0, Math.ceil(this.#workingBytes - this.reserveBytes * LAST_PART))
     this.#state = this.room < this.#heldBytes ? 'full' : (this.usableBytes ?? Infinity) < this.reserveBytes ? 'short' : 'ok'
     if (this.#state !== before) this.init.onChange()
   }

@@ -67,7 +67,10 @@ export class NodeSpace {
         if (!this.#reclaimer.signal.aborted) log.error('could not free the space of a state that did not fit: %s', messageOf(error))
       })
     }
-    this.room = { bytes: () => gauge.room, measure, reclaim, isFull: () => gauge.state === 'full', admit: bytes => gauge.admit(bytes) }
+    this.room = {
+      bytes: () => gauge.room, measure, reclaim, headroomCheck: () => gauge.headroomCheck(),
+      isFull: () => gauge.state === 'full', admit: bytes => gauge.admit(bytes)
+    }
   }
 
   start (): void {

@@ -79,7 +79,7 @@ export class Node {
       options, onFailure: error => { this.failure = error },
       room: {
         bytes: () => disk.room.bytes(), measure: () => disk.room.measure(), reclaim: () => disk.room.reclaim(),
-        isFull: () => disk.room.isFull(), admit: bytes => disk.room.admit(bytes)
+        headroomCheck: () => disk.room.headroomCheck(), isFull: () => disk.room.isFull(), admit: bytes => disk.room.admit(bytes)
       }
     })
     this.engine.start()
