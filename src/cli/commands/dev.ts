@@ -24,7 +24,9 @@ async function runDev (parsed: Parsed, { signal: stop, output }: RunContext): Pr
     const start = async (name: string): Promise<void> => {
       const bootstrap = nodes[0]?.addresses() ?? []
       const [dataDir, listen] = [join(directory, name), ['/ip4/127.0.0.1/tcp/0']]
-      nodes.push(await createNode({ name: `node-${name}`, logger: commandLogger(), dataDir, listen, bootstrap, signal }))
+      const node = await createNode({ name: `node-${name}`, logger: commandLogger(), dataDir, listen, bootstrap, signal })
+      node.addEventListener('failed', ({ detail }) => { failing.abort(detail) })
+      nodes.push(node)
     }
     await start('a')
     await Promise.all([start('b'), start('c')])

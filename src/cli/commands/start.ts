@@ -78,6 +78,8 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     listen: listen.length > 0 ? listen : undefined,
     announce: announce.length > 0 ? announce : undefined
   })
+  // A failure before `whenNodeFails` is reported by that, or by the join that it ends.
+  node.addEventListener('failed', () => {})
   const addresses = node.addresses().map(String)
   tell('node', { peer: node.peerId.toString(), addresses, data: dataDir },
     () => [`node ${node.peerId.toString()}`, ...addresses.map(address => `  listening on ${address}`)])
