@@ -257,7 +257,8 @@ export class InProcessNode extends NodeBase implements RaftNode {
       log,
       onChange: status => { this.safeDispatchEvent('bootstrap', { detail: status }) }
     })
-    this.raft.addEventListener('failed', ({ detail }) => { this.safeDispatchEvent('failed', { detail }) })
+    // The program may listen on the service instead. That is counted first, because a listener may remove itself.
+    this.raft.addEventListener('failed', ({ detail }) => { this.emitFailure(detail, this.raft.listenerCount('failed') - 1) })
     this.raft.addEventListener('name', ({ detail }) => { this.safeDispatchEvent('name', { detail }) })
     if (dialDiscovered) libp2p.addEventListener('peer:discovery', this.onDiscovery)
     const checkRelay = foreignRelayCheck({

@@ -63,6 +63,8 @@ const methods: FaultNodeMethods = {
     const dialOpts = { noDelay: true, localAddress }
     const options = { dataDir, listen: some(listen), announce: some(announce), bootstrap: [...bootstrap] }
     node = isSpawned === true ? await spawnNode(options) : await createNode({ ...options, libp2p: { transports: [tcp({ dialOpts })] } })
+    // The run judges the calls of a failed node, so the process has to live on.
+    node.addEventListener('failed', () => {})
     return { peer: node.peerId.toString(), pid: 'pid' in node ? node.pid : process.pid }
   },
   join: async ({ namespace, options }) => {

@@ -171,7 +171,8 @@ it('names the OOM killer if the child of spawnNode gets SIGKILL, and not for ano
   const messages = await Promise.all(['SIGKILL', 'SIGSEGV'].map(async signal => {
     const node = await nodes.add('spawnNode', signal, { bootstrap: [], logger: keepingWarnings([]) }) as SpawnedNode
     process.kill(node.pid, signal)
-    return (await vi.waitUntil(() => node.raft.failure, WAIT)).message
+    await once(node, 'failed')
+    return node.raft.failure?.message
   }))
   expect(messages).toEqual([expect.stringMatching(/SIGKILL, most likely from the OOM killer.*memory/), expect.stringMatching(/by SIGSEGV\. /)])
 })

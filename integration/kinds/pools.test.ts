@@ -158,6 +158,7 @@ describe('a pool in a child process', () => {
     const pool = await node.pool(POOL, SINGLE)
     const anna = await pool.open('anna')
     const { tenant, signal } = await firstCall(pool)
+    node.addEventListener('failed', () => {})
     const stalled = new Readable({ read () { process.kill(node.pid, 'SIGKILL') } })
     await expect(pool.restore('berta', { from: stalled })).rejects.toThrow(GroupFailedError)
     await vi.waitFor(() => { expect(signal.aborted).toBe(true) }, WAIT)

@@ -80,6 +80,7 @@ describe.each(KINDS)('a node of %s', kind => {
     const readers = Array.from({ length: 32 }, async () => {
       while (answers.length === 0) await Promise.all([cluster.get('large', { consistency: 'stale' }), setImmediate()])
     })
+    other.addEventListener('failed', () => {})
     process.kill(other.pid, 'SIGKILL')
     await Promise.all(readers)
     expect([answers[0], node.isReady()]).toEqual([false, false])

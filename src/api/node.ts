@@ -60,6 +60,7 @@ export interface NodeLimitOptions {
   /**
    * Number of connections at which this node accepts only the members of its groups. They have 1,024 more. Default 4,096. With `raft()`,
    * or if you set `maxConnections` of libp2p's connection manager, the default is libp2p's own limit, which also refuses members.
+   * A process with few file descriptors accepts fewer.
    */
   connections?: number | undefined
 }
@@ -194,9 +195,11 @@ export interface BootstrapStatus {
 export interface RaftEvents {
   /**
    * A write to the data directory has failed, with a StorePoisonedError. All namespaces of the node have stopped, and it can join no other.
-   * Stop the node and end the process, so that a supervisor restarts it. If a listener throws or rejects, the process ends.
+   * Stop the node and end the process, so that a supervisor restarts it. If a listener throws or rejects, the process ends. Without a
+   * listener, a node of `createNode` or `spawnNode` throws the error as an uncaught exception.
    *
-   * If the error has the `code` `RAFTMESH_DATA_DIRECTORY`, the directory is gone. Take backups first: this may be the last copy.
+   * If the error has the `code` `RAFTMESH_DATA_DIRECTORY`, the directory is gone, and nothing is thrown. Take backups first: this may
+   * be the last copy.
    */
   'failed': CustomEvent<Error>
   /** This node has learned the name of a node that shares a group with it, or that name has changed. `members()` has it from now on. */

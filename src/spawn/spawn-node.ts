@@ -11,7 +11,8 @@ exitIfCopy()
 
 /**
  * Starts a node in a child process, so that a busy application does not delay its group. It takes the options of `createNode`, and the
- * same data directory. The child ends with the application. If the child dies, the node emits `failed`.
+ * same data directory. The child ends with the application. If the child dies, the node emits `failed`, which ends the
+ * application unless it has a listener.
  *
  * @throws UnavailableError if the child cannot start; InvalidArgumentError for the option `libp2p`; the errors of `createNode`
  *

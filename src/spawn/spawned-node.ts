@@ -106,6 +106,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     // The key ring of a relay stays lent.
     const started = child.loaded.then(async () => await node.#calls.call('start', args, { loans: [] }))
     const facts = await Promise.race([started, child.whyNotStarted().then(why => { throw notStarted(why) })])
+    // The caller has killed the child, and gets no node whose failure it could handle.
+    options.signal?.throwIfAborted()
     node.peerId = facts.peerId
     node.#opensGroups = facts.opensGroups
     void child.ended.then(why => { node.#onEnded(why) })
@@ -368,7 +370,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   #emit (id: number, type: string, detail: unknown): void {
     const [entry, event] = [this.#entries.get(id), new CustomEvent(type, { detail })]
-    if (id === 0 && type === 'failed') this.failure = detail as Error
+    if (id === 0 && type === 'failed') return this.emitFailure(this.failure = detail as Error)
     if (type === 'deleted' && entry?.cluster !== undefined) this.#deleted.add(entry.cluster.namespace)
     if (entry?.early !== undefined) entry.early.push(event)
     else (id === 0 ? this : entry?.cluster)?.dispatchEvent(event)

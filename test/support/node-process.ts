@@ -91,6 +91,8 @@ const methods: NodeMethods = {
       running.libp2p.addEventListener('peer:connect', ({ detail }) => { tell('peer:connect', { peer: detail.toString() }) })
       running.libp2p.addEventListener('peer:disconnect', ({ detail }) => { tell('peer:disconnect', { peer: detail.toString() }) })
     }
+    // Tests ask a failed node for its state, so the process has to live on.
+    running.addEventListener('failed', () => {})
     return { peer: running.peerId.toString(), addresses: running.addresses().map(address => address.toString()) }
   },
   join: async ({ namespace, options }) => {

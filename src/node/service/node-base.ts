@@ -7,6 +7,7 @@ import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { MembershipError } from '../../errors.js'
 import { INTERNALS } from '../context/internals.js'
 import { checkGrace } from './end-work.js'
+import { isLossOfDirectory } from './node-failure.js'
 import { describeSlowDrain, describeSlowStop, slowStopMs } from './slow-stop.js'
 import type { Drained, Raft, RaftNodeEvents, ShutdownOptions, StopCheck, StopOptions } from '../../api/node.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -66,6 +67,16 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
     } finally {
       notice?.cancel()
     }
+  }
+
+  /**
+   * Emits `failed`. Without a listener, it throws the error as an uncaught exception, because the workers of the application have stopped
+   * for good. The loss of the data directory is not thrown: this process may have the last copy.
+   */
+  protected emitFailure (error: Error, otherListeners = 0): void {
+    const isHandled = this.listenerCount('failed') + otherListeners > 0 || this.isStopping
+    this.safeDispatchEvent('failed', { detail: error })
+    if (!isHandled && !isLossOfDirectory(error)) process.nextTick(() => { throw error })
   }
 
   #warnOfSlowShutdown (): void {
