@@ -6,7 +6,7 @@ export interface GatewayLimits {
   body?: Size | undefined
   /** Maximum number of requests at the same time, without event streams. Default 1,000. */
   requests?: number | undefined
-  /** Maximum number of open event streams, such as watches. Default 4,000, and in `serveHttp` at most 3/8 of the file descriptors. */
+  /** Maximum number of open event streams, such as watches. Default 4,000, and in `serveHttp` at most a third of the file descriptors. */
   streams?: number | undefined
   /** Maximum number of failed logins per minute from one address. Default 20. */
   failedLogins?: number | undefined

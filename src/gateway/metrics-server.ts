@@ -3,7 +3,8 @@ import { systemClock } from '../base/async/clock.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
 import { rememberSecret } from '../secrets.js'
 import { createBareServer } from './bare-server.js'
-import { ConnectionLimit, limitConnections, processLimit } from './connection-limit.js'
+import { ConnectionBudget, processBudget } from '../base/connection-budget.js'
+import { limitConnections } from './connection-limit.js'
 import { prometheusMetrics } from './metrics.js'
 import { readPools } from './pool-metrics.js'
 import { checkSecret, matcherOf, parseBearer } from './secret.js'
@@ -15,7 +16,7 @@ import type { RequestListener } from 'node:http'
 /** Callers may have no credential. So they get few connections, and one request on each. */
 const MAX_CONNECTIONS = 256
 /** Part of the process's connections that they may take, so that they cannot lock out the callers of a gateway. */
-const CONNECTIONS_PART = 1 / 2
+const CONNECTIONS_PART = 1 / 4
 const TIMEOUTS = { headersTimeout: 5_000, requestTimeout: 5_000, handshakeTimeout: 5_000, connectionsCheckingInterval: 1_000 }
 /** A client that reads nothing for this long is cut off, in ms. */
 const STALLED_MS = 30_000
@@ -36,8 +37,8 @@ export async function serveMetrics (node: GatewayNode, options: HttpServerOption
   checkSecret(secret, 'The secret for metrics')
   const { server, listen } = await createBareServer(options, TIMEOUTS)
   server.on('request', listenerOf(scraperOf(node), secret))
-  const shared = processLimit()
-  limitConnections(server, [new ConnectionLimit(Math.min(MAX_CONNECTIONS, shared.most * CONNECTIONS_PART)), shared])
+  const shared = processBudget()
+  limitConnections(server, [new ConnectionBudget(Math.min(MAX_CONNECTIONS, shared.most * CONNECTIONS_PART)), shared])
   server.maxRequestsPerSocket = 1
   server.timeout = STALLED_MS
   return await listen('metrics', { host, port })

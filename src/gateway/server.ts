@@ -5,7 +5,8 @@ import { createBareServer } from './bare-server.js'
 import { isLoopbackAddress } from './connection.js'
 import { gatewayOfServer } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
-import { ConnectionLimit, limitConnections, processLimit } from './connection-limit.js'
+import { ConnectionBudget, processBudget } from '../base/connection-budget.js'
+import { limitConnections } from './connection-limit.js'
 import { DEFAULT_STREAMS, GATEWAY_OPTIONS, resolveGatewayOptions } from './options.js'
 import { serveMetrics } from './metrics-server.js'
 import type { GatewayNode } from './options.js'
@@ -30,7 +31,7 @@ export const MAX_HEADER_BYTES = 16 << 10
 /** More than the event streams and requests that a gateway accepts by default. */
 const MAX_CONNECTIONS = 8_000
 /** Part of the process's connections that event streams may take by default. They are never idle, so they would lock requests out. */
-const STREAMS_PART = 3 / 4
+const STREAMS_PART = 1 / 2
 
 /**
  * Starts an HTTP server with the gateway of a node.
@@ -46,7 +47,7 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   if (tls !== undefined && tlsFiles !== undefined) throw new InvalidArgumentError('serveHttp has both tls and tlsFiles: leave one out')
   if (metricsOnly) return await serveMetrics(node, given)
   checkExposure(host, (tls ?? tlsFiles) !== undefined, options)
-  const limits = [new ConnectionLimit(MAX_CONNECTIONS), processLimit()]
+  const limits = [new ConnectionBudget(MAX_CONNECTIONS), processBudget()]
   // Before the first await, so that the error for a wrong argument has the caller's line.
   const web = gatewayOfServer(node, withStreamLimit(options), () => limits.some(limit => limit.isCrowded))
   const { server, listen } = await createBareServer({ tls, tlsFiles }, {
@@ -72,7 +73,7 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
 function withStreamLimit (options: GatewayOptions): GatewayOptions {
   // Check first, because the copy would hide limits that are no object.
   resolveGatewayOptions(options)
-  const streams = options.limits?.streams ?? Math.min(DEFAULT_STREAMS, Math.ceil(processLimit().most * STREAMS_PART))
+  const streams = options.limits?.streams ?? Math.min(DEFAULT_STREAMS, Math.ceil(processBudget().most * STREAMS_PART))
   return { ...options, limits: { ...options.limits, streams } }
 }
 

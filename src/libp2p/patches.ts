@@ -3,7 +3,7 @@
  * that a mesh depends on, such as the repeated identify and the guard of the moving averages, stay on.
  */
 import { yamux } from '@chainsafe/libp2p-yamux'
-import { gateInbound } from './inbound-gate.js'
+import { gateConnections } from './connection-gate.js'
 import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
 import { filterNewPeers, setRefreshInterval } from './kad.js'
 import { portableNoise } from './noise-crypto.js'
@@ -15,14 +15,14 @@ export interface Libp2pPatches {
   readonly yamux: typeof tunedYamux
   readonly guardMuxers: typeof guardMuxers
   /** Absent without the patches: libp2p then decides alone which connections it accepts. */
-  readonly gateInbound?: typeof gateInbound
+  readonly gateConnections?: typeof gateConnections
   readonly endAddressTimer: typeof endAddressTimer
   readonly filterNewPeers: typeof filterNewPeers
   readonly setRefreshInterval: typeof setRefreshInterval
 }
 
 const patched: Libp2pPatches = {
-  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer, filterNewPeers, setRefreshInterval
+  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateConnections, endAddressTimer, filterNewPeers, setRefreshInterval
 }
 const stock: Libp2pPatches = {
   noise: portableNoise,

@@ -2,7 +2,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { connect } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { ConnectionLimit, limitConnections } from '../../src/gateway/connection-limit.js'
+import { ConnectionBudget } from '../../src/base/connection-budget.js'
+import { limitConnections } from '../../src/gateway/connection-limit.js'
 import type { ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 
@@ -22,7 +23,7 @@ interface TestServer {
 }
 
 /** Starts a server that does not end its responses to `/held`. */
-async function start (...limits: ConnectionLimit[]): Promise<TestServer> {
+async function start (...limits: ConnectionBudget[]): Promise<TestServer> {
   const held: ServerResponse[] = []
   const accepted: Socket[] = []
   const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
@@ -42,7 +43,7 @@ async function start (...limits: ConnectionLimit[]): Promise<TestServer> {
 }
 
 it('closes the connection that has been idle longest, and only in a full server', async () => {
-  const { open, closed } = await start(new ConnectionLimit(2))
+  const { open, closed } = await start(new ConnectionBudget(2))
   const first = await open('/')
   await open('/')
   await get(first, '/')
@@ -54,7 +55,7 @@ it('closes the connection that has been idle longest, and only in a full server'
 })
 
 it('closes no connection with an open request, and makes room when the requests end', async () => {
-  const { open, refuses, held, closed } = await start(new ConnectionLimit(3))
+  const { open, refuses, held, closed } = await start(new ConnectionBudget(3))
   await get(await open('/'), '/held')
   await open('/', '/held')
   await open('/held')
@@ -65,8 +66,8 @@ it('closes no connection with an open request, and makes room when the requests 
 })
 
 it('shares a limit between servers, and keeps each within its own', async () => {
-  const shared = new ConnectionLimit(3)
-  const [large, small] = [await start(new ConnectionLimit(10), shared), await start(new ConnectionLimit(1), shared)]
+  const shared = new ConnectionBudget(3)
+  const [large, small] = [await start(new ConnectionBudget(10), shared), await start(new ConnectionBudget(1), shared)]
   const sockets = [await large.open('/'), await large.open('/'), await large.open('/'), await small.open('/held')]
   expect(large.closed()).toEqual([true, false, false])
   await small.refuses()

@@ -63,7 +63,7 @@ const TRACES = `
     addYamuxShortcuts: has(muxer.maConn, 'onData') && has(muxer, '_newStream') && has(stream, 'send', 'sendData'),
     manageWindows: has(muxer, 'ping') && has(stream, 'sendWindowUpdate'),
     guardMuxers: has(muxer, 'sendFrame'),
-    gateInbound: has(connectionManager, 'getConnections'),
+    gateConnections: has(connectionManager, 'getConnections'),
     filterNewPeers: has(dht, 'onPeerConnect'),
     setRefreshInterval: dht.routingTableRefresh.refreshInterval === 30 * 60_000
   }

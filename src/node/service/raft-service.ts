@@ -165,10 +165,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const patches = libp2pPatches(this.#init.patchLibp2p)
     // Before there are any connections, because the guard changes only new muxers.
     patches.guardMuxers(components.upgrader.getStreamMuxers().values())
-    if (init.limits?.connections !== undefined) {
-      const isMember = (peer: string): boolean => this.running?.network.links.isMember(peer) === true
-      limitConnections(components, this.#init.limits.connections, isMember, patches)
-    }
+    const isMember = (peer: string): boolean => this.running?.network.links.isMember(peer) === true
+    limitConnections(components, init.limits?.connections === undefined ? undefined : this.#init.limits.connections, isMember, patches)
   }
 
   readonly [Symbol.toStringTag] = '@raftmesh/raft'

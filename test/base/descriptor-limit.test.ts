@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { descriptorLimit, fromShell } from '../../src/gateway/descriptor-limit.js'
+import { descriptorLimit, fromShell } from '../../src/base/descriptor-limit.js'
 
 const fail = (): never => { throw new Error('no such file') }
 
