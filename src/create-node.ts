@@ -36,7 +36,8 @@ import { RelayService } from './net/relay/relay-service.js'
 import { resolveRelay } from './api/relay.js'
 import { RaftService } from './node/service/raft-service.js'
 import { repeatedIdentify } from './libp2p/repeated-identify.js'
-import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from './api/options.js'
+import { checkProtections } from './api/protections.js'
+import { checkDiskReserve, checkOperatorToken, resolvePatchLibp2p, SPACE_OVERRIDES } from './api/options.js'
 import { printAs, withSummary } from './base/print-as.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, RaftNode
@@ -56,7 +57,7 @@ import type { ComponentLogger, Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap 
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pOptions } from 'libp2p'
 
-/** Only this machine, because a namespace without a key is open to everyone who can connect. */
+/** Only this machine, so that a first program needs no key. */
 const DEFAULT_LISTEN = ['/ip4/127.0.0.1/tcp/0']
 
 const OPTIONS = [
@@ -89,6 +90,8 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
 /** Does the work of {@link createNode}, for the callers in this package that need the inner parts of the node. */
 export async function startNode (options: CreateNodeOptions): Promise<InProcessNode> {
   checkOptions(options, OPTIONS, 'the options of createNode')
+  checkProtections(options)
+  checkOperatorToken(options.operatorToken)
   const announce = checkAddresses(options.announce ?? [], 'announce')
   const useMdns = checkBoolean(options.mdns, false, 'mdns')
   const patchLibp2p = resolvePatchLibp2p(options.patchLibp2p)
@@ -117,7 +120,7 @@ export async function startNode (options: CreateNodeOptions): Promise<InProcessN
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
     const dialer = (): BootstrapDialer | undefined => node === undefined ? undefined : InProcessNode.dialerOf(node)
     const parts = { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, dialer, loggerOf }
-    libp2p = await createLibp2p<Services>(libp2pOptions(parts))
+    libp2p = await createLibp2p<Services>(libp2pOptions(parts, bootstrap))
     node = new InProcessNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
     return node
   } catch (error) {
@@ -141,7 +144,7 @@ interface Parts {
   loggerOf: (base: ComponentLogger) => NodeLogger
 }
 
-function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
+function libp2pOptions (parts: Parts, bootstrap: readonly Multiaddr[]): Libp2pOptions<Services> {
   const { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, dialer, loggerOf } = parts
   const patches = libp2pPatches(patchLibp2p)
   const own: Libp2pOptions = withModuleChecks(options.libp2p ?? {})
@@ -179,7 +182,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
       // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
       limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
-    }, isUnlisted(options), relays, dht, dialer)
+    }, isUnlisted(options), relays, dht, dialer, { bootstrap, mdns: options.mdns })
   }
   return {
     nodeInfo: { name: 'raftmesh' },
@@ -377,9 +380,13 @@ function checkPrivateKey (key: unknown): void {
     'privateKeyFromProtobuf of @libp2p/crypto/keys, or leave the option out')
 }
 
-function listenAddresses ({ dataDir, listen, libp2p }: CreateNodeOptions, bootstrap: readonly Multiaddr[]): string[] {
+function listenAddresses ({ dataDir, listen, libp2p, mdns }: CreateNodeOptions, bootstrap: readonly Multiaddr[]): string[] {
   if (listen !== undefined) return checkAddresses(listen, 'listen')
   if (dataDir === undefined) return []
+  if (mdns === true && libp2p?.addresses?.listen === undefined) {
+    throw new InvalidArgumentError('mdns finds nodes on other machines, which cannot reach this one, because it listens only on ' +
+      "loopback: set the option listen, for example to ['/ip4/0.0.0.0/tcp/4001']")
+  }
   const elsewhere = libp2p?.addresses?.listen === undefined ? bootstrap.find(address => !isLoopback(address)) : undefined
   if (elsewhere === undefined) return DEFAULT_LISTEN
   throw new InvalidArgumentError(`The bootstrap address ${elsewhere.toString()} is on another machine, whose nodes cannot reach ` +

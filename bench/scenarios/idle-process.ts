@@ -1,5 +1,6 @@
 /** An application with a node of either kind. It keeps a handle for each of its namespaces, or for each tenant of a pool. */
 import { serve } from '../../test/support/rpc.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Client, Cluster, RaftNode } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
@@ -24,13 +25,13 @@ const methods = {
   },
   open: async ({ what, count, encryptionKey }: IdleLoad & { encryptionKey: string | undefined }) => {
     const directory = { bootstrap: BOOTSTRAP }
-    const pool = what === 'tenants' ? await node.pool('/raft/idle', { encryptionKey, directory }) : undefined
+    const pool = what === 'tenants' ? await node.pool('/raft/idle', { ...keyOption(encryptionKey), directory }) : undefined
     await pool?.ready()
     let next = 0
     await Promise.all(Array.from({ length: AT_ONCE }, async () => {
       while (next < count) {
         const name = `n${next++}`
-        const handle = await (pool?.open(name) ?? node.join(`/raft/${name}`, { encryptionKey, bootstrap: BOOTSTRAP }))
+        const handle = await (pool?.open(name) ?? node.join(`/raft/${name}`, { ...keyOption(encryptionKey), bootstrap: BOOTSTRAP }))
         handles.push(handle)
         await handle.set('key', 'value')
       }

@@ -7,6 +7,7 @@ import { figure, table } from '../../test/support/table.js'
 import { measure } from '../support/measure.js'
 import { randomValue } from '../support/random-value.js'
 import { secretsFor } from '../support/secrets.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Cluster } from '../../src/index.js'
 import type { BenchOptions } from '../support/options.js'
 
@@ -41,7 +42,7 @@ export async function measureRanges (options: BenchOptions, say: (text: string) 
     const results: RangeResult[] = []
     for (const { name, concurrency, run } of loadsOf(options)) {
       say(name)
-      const cluster = await node.join(`/raft/bench/${results.length}`, { bootstrap: { mode: 'force' }, encryptionKey: secrets?.encryptionKey })
+      const cluster = await node.join(`/raft/bench/${results.length}`, { bootstrap: { mode: 'force' }, ...keyOption(secrets?.encryptionKey) })
       const perSecond: number[] = []
       while (perSecond.length < options.rounds) {
         const round = await measure(async n => { await run(cluster, n) }, { concurrency, warmupMs: 1_000, measureMs: options.seconds * 1_000 })

@@ -5,6 +5,7 @@ import { programPath } from '../../test/support/program.js'
 import { GoProgram } from '../support/go-program.js'
 import { programOf } from '../support/program-of.js'
 import { startEtcd } from './etcd-system.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { FloodReport, FloodShape } from '../../integration/support/overload/flood.js'
 import type { Observation } from '../../integration/support/overload/overload-group.js'
 import type { BenchOptions } from '../support/options.js'
@@ -30,7 +31,7 @@ export async function floodedRaftmesh (
   operation: 'set' | 'push', { keys, valueBytes }: Values, { root = programPath(''), secrets }: Variant
 ): Promise<FloodedSystem> {
   const encryptionKey = secrets?.encryptionKey
-  const group = await OverloadGroup.start({ root, encryptionKey })
+  const group = await OverloadGroup.start({ root, ...keyOption(encryptionKey) })
   const { namespace, addresses, mesh } = group
   const clients: Array<Child<FloodingMethods>> = []
   const startClient = async (): Promise<Child<FloodingMethods>> => {

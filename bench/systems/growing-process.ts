@@ -5,6 +5,7 @@ import { createNode } from '../../src/index.js'
 import { serve } from '../../test/support/rpc.js'
 import { MARK_KEY, ORDERS_AT_A_TIME, orderValue, repeat, startQuietWriter, stockPair, waitFor, writeStock, writeValues } from '../support/growth-load.js'
 import { tuneIfAsked } from '../support/tuned.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Client, Cluster, JoinOptions, RaftNode } from '../../src/index.js'
 import type { Pair, QuietResult } from '../support/growth-load.js'
 
@@ -32,7 +33,7 @@ const methods = {
     return { peer: node.peerId.toString(), address: node.addresses()[0].toString() }
   },
   join: async (options: Pick<JoinOptions, 'bootstrap' | 'role' | 'snapshots'>) => {
-    member = await node.join(NAMESPACE, { ...options, timeouts, encryptionKey })
+    member = await node.join(NAMESPACE, { ...options, timeouts, ...keyOption(encryptionKey) })
   },
   close: async () => { await member.close() },
   awaitVoters: async (count: number) => {
@@ -54,7 +55,7 @@ const methods = {
 
   visit: async ({ peers, key }: { peers: string[], key: string | undefined }) => {
     node = await createNode({ listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: peers })
-    client = node.client(NAMESPACE, { peers: peers.map(peer => multiaddr(peer)), timeouts, encryptionKey: key })
+    client = node.client(NAMESPACE, { peers: peers.map(peer => multiaddr(peer)), timeouts, ...keyOption(key) })
     await client.barrier()
   },
   startQuietWriter: async () => { endQuietWriter = startQuietWriter(async (key, value) => await client.set(key, value)) },

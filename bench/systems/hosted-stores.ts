@@ -1,5 +1,6 @@
 /** The systems that an application of the part `hosted` can use, behind one interface. Each imports its library only when it starts. */
 import { randomValue } from '../support/random-value.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Client, Cluster } from '../../src/index.js'
 
 export type Kind = 'createNode' | 'spawnNode' | 'etcd' | 'bullmq'
@@ -49,8 +50,8 @@ async function startRaftmesh ({ kind, dataDir, peers: bootstrap, encryptionKey }
     address: String(node.addresses().at(0)),
     childPid: 'pid' in node ? node.pid : undefined,
     join: async () => {
-      if (dataDir !== undefined) cluster = await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 }, encryptionKey })
-      handle = cluster ?? node.client(NAMESPACE, { encryptionKey })
+      if (dataDir !== undefined) cluster = await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 }, ...keyOption(encryptionKey) })
+      handle = cluster ?? node.client(NAMESPACE, { ...keyOption(encryptionKey) })
       await handle.ready()
     },
     elections: () => cluster?.stats().elections ?? 0,

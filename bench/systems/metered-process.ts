@@ -5,6 +5,7 @@ import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
 import { serve } from '../../test/support/rpc.js'
 import { randomValue } from '../support/random-value.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Cluster, Lock, RaftNode } from '../../src/index.js'
 
 export type Call = 'write' | 'read' | 'lock' | 'job'
@@ -60,7 +61,7 @@ const methods = {
   },
   /** Resolves with whether this member leads. The preset has few heartbeats, which would count as the work of calls. */
   join: async (encryptionKey: string | undefined) => {
-    cluster = await node.join('/raft/calls', { preset: 'global', bootstrap: { mode: 'expect', expect: 3 }, encryptionKey })
+    cluster = await node.join('/raft/calls', { preset: 'global', bootstrap: { mode: 'expect', expect: 3 }, ...keyOption(encryptionKey) })
     await cluster.ready()
     return cluster.isLeader()
   },

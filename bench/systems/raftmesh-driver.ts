@@ -1,5 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { createNode } from '../../src/index.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Driver, RaftmeshTarget } from './driver.js'
 import type { Client, RaftNode } from '../../src/index.js'
 
@@ -9,7 +10,7 @@ export class RaftmeshDriver implements Driver {
 
   static async open ({ addresses, namespace, encryptionKey }: RaftmeshTarget): Promise<RaftmeshDriver> {
     const node = await createNode({ bootstrap: [...addresses] })
-    const client = node.raft.client(namespace, { peers: addresses.map(address => multiaddr(address)), encryptionKey })
+    const client = node.raft.client(namespace, { peers: addresses.map(address => multiaddr(address)), ...keyOption(encryptionKey) })
     await client.barrier()
     return new RaftmeshDriver(node, client)
   }

@@ -1,6 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { createNode } from '../../src/index.js'
 import { RaftmeshDriver } from './raftmesh-driver.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Driver, GroupsTarget } from './driver.js'
 
 /** Number of clients that look for their leader at the same time. */
@@ -10,7 +11,7 @@ const OPEN_CONCURRENCY = 16
 export async function openGroups ({ addresses, namespaces, encryptionKey }: GroupsTarget): Promise<Driver> {
   const node = await createNode({ bootstrap: [...addresses] })
   const peers = addresses.map(address => multiaddr(address))
-  const drivers = namespaces.map(namespace => new RaftmeshDriver(node, node.raft.client(namespace, { peers, encryptionKey })))
+  const drivers = namespaces.map(namespace => new RaftmeshDriver(node, node.raft.client(namespace, { peers, ...keyOption(encryptionKey) })))
   for (let i = 0; i < drivers.length; i += OPEN_CONCURRENCY) {
     await Promise.all(drivers.slice(i, i + OPEN_CONCURRENCY).map(async ({ client }) => await client.barrier()))
   }

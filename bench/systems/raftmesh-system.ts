@@ -3,6 +3,7 @@ import { programPath } from '../../test/support/program.js'
 import { now } from '../../test/support/rpc.js'
 import { REQUEST_TIMEOUT_MS } from '../support/measure.js'
 import { programOf } from '../support/program-of.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Child } from '../../test/support/child.js'
 import type { NodeProcess } from '../../test/support/node.js'
 import type { NodeMethods, RemoteJoinOptions } from '../../test/support/node-api.js'
@@ -35,7 +36,7 @@ export class RaftmeshSystem implements System {
     const names = Array.from({ length: members }, (_, i) => `raftmesh-${i + 1}`)
     const mesh = await Mesh.create({ prefix: 'raftmesh-bench-', program: programOf(root, 'systems/member-process.js'), env })
     const system = new RaftmeshSystem(mesh, names, {
-      timeouts: { ...timeouts, request: REQUEST_TIMEOUT_MS }, bootstrap: { mode: 'expect', expect: members }, encryptionKey: secrets?.encryptionKey
+      timeouts: { ...timeouts, request: REQUEST_TIMEOUT_MS }, bootstrap: { mode: 'expect', expect: members }, ...keyOption(secrets?.encryptionKey)
     }, secrets)
     try {
       await mesh.startAll(names)

@@ -25,7 +25,7 @@ if (dashes !== '--' || command === '') {
 
 // A client: it reads from the nodes of the store, and continues with another one if a node fails.
 const node = await createNode({ bootstrap: RAFT_JOIN_ADDRESSES.split(',').map(toMultiaddr) })
-const client = node.client(`/raft/config/${project}`, { encryptionKey: RAFT_SECRET })
+const client = node.client(`/raft/config/${project}`, RAFT_SECRET === undefined ? {} : { encryptionKey: RAFT_SECRET })
 
 let service: ChildProcess | undefined
 let written = ''

@@ -42,7 +42,7 @@ const election = Math.max(settings.RAFT_HEARTBEAT_TIMEOUT ?? 0, settings.RAFT_EL
 const options: JoinOptions = {
   // A read-only node has all data and answers reads, but never votes or leads.
   role: settings.RAFT_READ_ONLY ? 'learner' : 'voter',
-  encryptionKey: settings.RAFT_SECRET,
+  ...(settings.RAFT_SECRET === undefined ? {} : { encryptionKey: settings.RAFT_SECRET }),
   timeouts: { heartbeat: election * 100, election: election * 1_000 },
   snapshots: {
     interval: settings.RAFT_SNAPSHOT_INTERVAL * 1_000,

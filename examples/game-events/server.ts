@@ -36,7 +36,7 @@ const cluster = await node.join('/raft/game', {
   timeouts: { heartbeat: settings.HEARTBEAT_INTERVAL, election: settings.ELECTION_TIMEOUT },
   limits: { append: settings.MAX_BATCH_BYTES },
   snapshots: { trailing: 1_000 },
-  encryptionKey: settings.CLUSTER_KEY
+  ...(settings.CLUSTER_KEY === undefined ? {} : { encryptionKey: settings.CLUSTER_KEY })
 })
 const directory = new NodeDirectory(cluster, node.peerId, settings.WORKER_ID ?? node.peerId.toString())
 const app = gameApi({ cluster, directory, token: settings.API_TOKEN })

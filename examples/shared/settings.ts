@@ -16,7 +16,7 @@ export const seconds = z.string().transform(text => {
  * program.
  */
 export function readSettings<Shape extends z.ZodRawShape> (shape: Shape): z.infer<z.ZodObject<Shape>> {
-  // An empty variable counts as missing. Otherwise an empty secret would be accepted as a secret.
+  // An empty variable counts as missing, but a secret that is missing by mistake would protect nothing.
   const given = Object.fromEntries(Object.entries(process.env).filter(([, value]) => value !== ''))
   const result = z.object(shape).safeParse(given)
   if (!result.success) {
@@ -24,7 +24,8 @@ export function readSettings<Shape extends z.ZodRawShape> (shape: Shape): z.infe
     process.exit(2)
   }
   for (const name of Object.keys(shape).filter(name => SECRET.test(name) && process.env[name]?.trim() === '')) {
-    console.error(`Warning: the variable ${name} is empty, so it protects nothing. Give it a value, or unset it if that is intended`)
+    console.error(`The variable ${name} is empty, so it would protect nothing. Give it a value, or unset it if that is intended`)
+    process.exit(2)
   }
   return result.data
 }

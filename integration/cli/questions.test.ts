@@ -7,6 +7,7 @@ import { ownerOf } from '../../src/cli/commands/election.js'
 import { problemsOf } from '../../src/cli/commands/whole-node.js'
 import { UsageError } from '../../src/cli/usage-error.js'
 import { createNode, generateEncryptionKey, LeaseNotFoundError, NoLeaderError, NotAuthorizedError } from '../../src/index.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Parsed } from '../../src/cli/command.js'
 import type { Client, Cluster, ClusterStats, RaftNode } from '../../src/index.js'
 
@@ -131,7 +132,7 @@ it('status and ready choose the key of each namespace from the key file', async 
   const [data, file] = [mesh.dataDir('keys'), `${mesh.dataDir('keys')}.key`]
   await using keyed = await createNode({ dataDir: data })
   const keys = Array.from({ length: 20 }, generateEncryptionKey)
-  await Promise.all([keys[0], keys[19], undefined].map(async (encryptionKey, i) => await keyed.join(`/raft/k${i}`, { ...alone, encryptionKey })))
+  await Promise.all([keys[0], keys[19], undefined].map(async (encryptionKey, i) => await keyed.join(`/raft/k${i}`, { ...alone, ...keyOption(encryptionKey) })))
   await writeFile(file, keys.join('\n'), { mode: 0o600 })
   for (const command of ['ready', 'status']) expect(await ask(`${command} --key-file ${file}`, data)).toMatchObject({ code: 0 })
   await writeFile(file, keys[0])

@@ -7,6 +7,7 @@ import { generateEncryptionKey } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { CliNode, runCli } from '../support/cli-process.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
+import { keyOption } from '../../src/api/protections.js'
 
 const NS = '/raft/shop'
 const [WRONG, RIGHT] = [generateEncryptionKey(), generateEncryptionKey()]
@@ -23,7 +24,7 @@ describe.each(KINDS)('a node of %s', kind => {
 
     const node = await nodes.add(kind, 'a', OFFLINE)
     for (const encryptionKey of [undefined, generateEncryptionKey(), undefined, WRONG]) {
-      await (await node.join(NS, { ...WAITING, encryptionKey })).close()
+      await (await node.join(NS, { ...WAITING, ...keyOption(encryptionKey) })).close()
     }
     const cluster = await node.join(NS, { ...ALONE, encryptionKey: RIGHT })
     await cluster.ready()

@@ -9,6 +9,7 @@ import { KvMachine } from '../../src/machine/index.js'
 import { runCli } from '../support/cli-process.js'
 import { Account, TOO_OLD } from '../support/versioned-account.js'
 import { ALONE, keepingWarnings, Nodes, WAIT } from './kinds.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Cluster, RaftNode } from '../../src/index.js'
 
 const NS = '/raft/shop'
@@ -81,7 +82,7 @@ it.each([
   await using nodes = await Nodes.create()
   const quiet = { logger: keepingWarnings([]) }
   const founder = await nodes.add('createNode', 'a', quiet)
-  const leader = await founder.join(NS, { ...ALONE, encryptionKey, snapshots: { interval: 10, threshold: 1, trailing: 0 } })
+  const leader = await founder.join(NS, { ...ALONE, ...keyOption(encryptionKey), snapshots: { interval: 10, threshold: 1, trailing: 0 } })
   for (let i = 0; i < 40; i++) await leader.set(`key/${i}`, randomBytes(100_000))
   await expect.poll(() => leader.stats().firstIndex, WAIT).toBeGreaterThan(1)
   const [{ snapshot }, sent] = [KvMachine.prototype, defer()]
@@ -98,7 +99,7 @@ it.each([
     return { ...view, source: held() }
   })
   const first = await nodes.add(kind, 'new', quiet)
-  const cluster = await first.join(NS, { ...JOINER, encryptionKey })
+  const cluster = await first.join(NS, { ...JOINER, ...keyOption(encryptionKey) })
   await expect.poll(async () => await whyNotReady(cluster), WAIT).toMatch(/receiving a snapshot/)
   const destroyed = leader.destroy()
   await expect.poll(async () => await leader.get('key/0').then(() => '', String), WAIT).toMatch(/was deleted/)
@@ -109,7 +110,7 @@ it.each([
   await expect.poll(async () => await whyNotReady(cluster), WAIT).toMatch(REPORT)
   await first.stop()
   const node = await nodes.add(kind, 'new', quiet)
-  const restarted = await node.join(NS, { ...JOINER, encryptionKey })
+  const restarted = await node.join(NS, { ...JOINER, ...keyOption(encryptionKey) })
   await expect.poll(async () => await whyNotReady(restarted), WAIT).toMatch(REPORT)
   expect([restarted.state(), restarted.clusterId]).toEqual(['joining', leader.clusterId])
   const keyFile = join(nodes.directory, 'key')
@@ -120,8 +121,8 @@ it.each([
   await node.raft.dropData(NS)
   expect(node.raft.namespaces()).toEqual([])
   await founder.raft.dropData(NS)
-  await (await founder.join(NS, { ...ALONE, encryptionKey })).set('key/0', 'new')
-  const again = await node.join(NS, { ...JOINER, encryptionKey })
+  await (await founder.join(NS, { ...ALONE, ...keyOption(encryptionKey) })).set('key/0', 'new')
+  const again = await node.join(NS, { ...JOINER, ...keyOption(encryptionKey) })
   await again.ready()
   expect(await again.getText('key/0')).toBe('new')
 })

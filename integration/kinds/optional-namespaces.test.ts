@@ -6,6 +6,7 @@ import { EncryptionKeyError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
 import { encryptionKey, JOIN, MAIL, OPTIONAL, PLAIN, Replicas, SHOP, TENANTS, THREE, withMail } from './replicas.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { AnyNode } from './kinds.js'
 import type { Version } from './replicas.js'
 import type { Pool } from '../../src/index.js'
@@ -91,7 +92,7 @@ describe.each(KINDS)('replicas of %s', kind => {
     await (await nodes.add('createNode', 'old')).join(MAIL, { encryptionKey, ...ALONE })
     const node = await nodes.add(kind, 'new')
     await (await node.join(SHOP, ALONE)).set('a', '1')
-    await expect(node.join(MAIL, { ...JOIN, encryptionKey: wrongKey, optional: true })).rejects.toThrow(EncryptionKeyError)
+    await expect(node.join(MAIL, { ...JOIN, ...keyOption(wrongKey), optional: true })).rejects.toThrow(EncryptionKeyError)
     expect(node.isReady()).toBe(false)
     await node.join(MAIL, { ...JOIN, optional: true })
     await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)

@@ -15,6 +15,7 @@ import { nodeRequest } from '../../src/protocol/requests.js'
 import { COMMAND_PROTOCOL, TRANSPORT_PROTOCOL } from '../../src/wire/index.js'
 import { runCli } from '../support/cli-process.js'
 import { LocalNodes } from '../support/local-nodes.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { InProcessNode } from '../../src/create-node.js'
 import type { Cluster, CreateNodeOptions, RaftNode } from '../../src/index.js'
 import type { Request, Response } from '../../src/wire/index.js'
@@ -50,11 +51,11 @@ describe.concurrent('a node that listens, and has no data directory', () => {
     await using hub = await createNode({ listen })
     await using nodes = await LocalNodes.start([])
     const [first, second] = [await nodes.add('first', behind(hub)), await nodes.add('second', behind(hub))]
-    await second.join(NAMESPACE, { encryptionKey, bootstrap: { mode: 'join' } })
+    await second.join(NAMESPACE, { ...keyOption(encryptionKey), bootstrap: { mode: 'join' } })
     await using visitor = await startNode({})
     const findHosts = { places: rendezvousDigests(NAMESPACE, resolveKeyRing(encryptionKey)) }
     await expect.poll(async () => (await ask(visitor, hub, { findHosts })).hosts?.peers, { timeout: 60_000 }).toHaveLength(1)
-    const cluster = await first.join(NAMESPACE, { encryptionKey, bootstrap: { timeout: 300 } })
+    const cluster = await first.join(NAMESPACE, { ...keyOption(encryptionKey), bootstrap: { timeout: 300 } })
     expect(await outcome(cluster, second.peerId)).toMatch(/relay/)
     await second.stop()
     expect(await cluster.waitForLeader()).toEqual(first.peerId)

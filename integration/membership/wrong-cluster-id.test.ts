@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { generateEncryptionKey } from '../../src/index.js'
 import { CliNode } from '../support/cli-process.js'
 import { LocalNodes } from '../support/local-nodes.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Cluster, JoinOptions } from '../../src/index.js'
 
 const NAMESPACE = '/raft/orders'
@@ -15,7 +16,7 @@ it.each([undefined, generateEncryptionKey()])('a node gets its data back after s
   const restart = async (options: JoinOptions): Promise<Cluster> => {
     await nodes.all.pop()?.stop()
     warnings.length = 0
-    return await (await nodes.add('a', { logger })).join(NAMESPACE, { preset: 'local', encryptionKey, ...options })
+    return await (await nodes.add('a', { logger })).join(NAMESPACE, { preset: 'local', ...keyOption(encryptionKey), ...options })
   }
   const first = await restart({ bootstrap: { mode: 'force' } })
   await first.set('stock', '99')

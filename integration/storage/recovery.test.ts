@@ -15,6 +15,7 @@ import { recoverGroup } from '../../src/offline/recover.js'
 import { withSetAside } from '../../src/offline/set-aside-backup.js'
 import { restoreGroup } from '../../src/offline/restore.js'
 import { bytes, openLevel } from '../../test/storage/support.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { Recovered, RecoveryFacts } from '../../src/offline/recover.js'
 import type { Cluster, Command, CreateNodeOptions, JoinOptions, RaftNode, Row, StateMachine } from '../../src/index.js'
 
@@ -115,7 +116,7 @@ describe('a backup', () => {
     const keys = new KeyRing(encryptionKey)
     const restore = async (content: Uint8Array, ring?: KeyRing): Promise<unknown> => {
       await writeFile(join(directory, 'bad'), content)
-      return await restoreGroup(createReadStream(join(directory, 'bad')), { dataDir: join(directory, 'target'), namespace: NS, encryptionKey: ring })
+      return await restoreGroup(createReadStream(join(directory, 'bad')), { dataDir: join(directory, 'target'), namespace: NS, ...keyOption(ring) })
     }
     await expect(restore(bytes)).rejects.toThrow(EncryptionKeyError)
     await expect(restore(bytes, new KeyRing(generateEncryptionKey()))).rejects.toThrow(/is sealed with key/)

@@ -5,6 +5,7 @@ import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { tunedNoise, tunedYamux } from '../../src/libp2p/tuning.js'
 import type { LinkComponents } from '../../src/wire/index.js'
+import type { Libp2pOptions } from 'libp2p'
 import type { Libp2p } from '@libp2p/interface'
 
 export interface WireNode {
@@ -15,11 +16,12 @@ export interface WireNode {
 }
 
 /** Starts a plain libp2p node on loopback. `components` are those that libp2p passes to services. */
-export async function wireNode (stack: 'stock' | 'tuned' = 'stock'): Promise<WireNode> {
+export async function wireNode (stack: 'stock' | 'tuned' = 'stock', network: Pick<Libp2pOptions, 'addresses' | 'transports'> = {}): Promise<WireNode> {
   let components!: LinkComponents
   const libp2p = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
+    ...network,
     connectionEncrypters: [stack === 'tuned' ? tunedNoise() : noise()],
     streamMuxers: [stack === 'tuned' ? tunedYamux() : yamux()],
     connectionManager: { inboundConnectionThreshold: 1_000 },

@@ -187,9 +187,10 @@ export interface JoinOptions extends AbortOptions {
    */
   encryptionKey?: Secret | KeyRingInit | KeyRing | undefined
   /**
-   * Who may become a member:
+   * Who may become a member. Without this option and without an `encryptionKey`, the namespace serves only this machine, and `join`
+   * refuses a node whose options reach further.
    *
-   * - `open`: every node. Default without an `encryptionKey`.
+   * - `open`: every node. Without an `encryptionKey`, everybody who can connect may also read and write.
    * - `key`: every node that has the key. Default with an `encryptionKey`.
    * - `allow-list`: only peers that were authorized with `cluster.authorize`. The list is stored in the group. Once a leader with this
    *   option has created it, it applies whatever other members have as their option.

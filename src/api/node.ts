@@ -159,7 +159,7 @@ export interface CreateNodeOptions extends AbortOptions {
    * node, which need not join a namespace. They need no setting. The relay cannot read or change what it carries. Default false.
    */
   relay?: boolean | RelayOptions | undefined
-  /** Also finds nodes on the local network. Default false. */
+  /** Also finds nodes on the local network. A node with a `dataDir` then needs `listen`. Default false. */
   mdns?: boolean | undefined
   /** Maximum number of namespaces with protocol names of their own: see {@link RaftInit.advertise}. Default 8. */
   advertise?: number | undefined

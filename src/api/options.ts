@@ -3,7 +3,6 @@ import { isMultiaddr } from '@multiformats/multiaddr'
 import { isBytes, isPromise } from '../base/realms.js'
 import { checkMachineVersion } from '../base/machine-version.js'
 import { InvalidArgumentError } from '../errors.js'
-import { warnIfBlank } from '../base/warn.js'
 import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../base/size-limits.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, checkSize, describe } from '../base/arguments.js'
 import { KeyRing } from '../crypto/index.js'
@@ -14,6 +13,7 @@ import { resolveBackupOptions } from './backup-options.js'
 import { checkAddress, describeAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
 import { FOR_POOL, hooksIn } from './pool-hooks.js'
+import { checkProtections } from './protections.js'
 import { rememberSecret } from '../secrets.js'
 import type { PoolHooks } from './pool-hooks.js'
 import type {
@@ -76,6 +76,8 @@ export interface ResolvedJoinOptions extends PoolHooks {
   readonly keys?: KeyRing
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
+  /** Whether the namespace serves only this machine, because it has no key, and the program has chosen no admission. */
+  readonly isLocalOnly?: boolean
   readonly onSplit?: OnSplit
   readonly clusterId?: string
   readonly backups?: ResolvedBackupOptions
@@ -127,6 +129,7 @@ const JOIN_OPTIONS = [
  */
 export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOptions {
   checkOptions(options, JOIN_OPTIONS, 'the options of join')
+  checkProtections(options)
   const timeouts = resolveTimeouts(options.preset, options.timeouts)
   const leaseReads = checkBoolean(options.leaseReads, false, 'leaseReads')
   const keys = resolveKeyRing(options.encryptionKey)
@@ -174,6 +177,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     keys,
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),
+    isLocalOnly: keys === undefined && options.admission === undefined,
     onSplit: resolveOnSplit(options),
     ...hooksIn(options),
     clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId)
@@ -223,6 +227,7 @@ function resolveAdmission (
 export function resolveClientOptions (options: ClientOptions & { [REST_AFTER]?: number } = {}): ResolvedClientOptions {
   const known = ['peers', 'trust', 'preset', 'timeouts', 'encryptionKey', 'operatorToken', 'accessToken', 'findPeers', 'clusterId']
   checkOptions(options, known, 'the options of client')
+  checkProtections(options)
   checkOptions(options.timeouts, ['request', 'attempt'], 'timeouts')
   const peers = checkClientPeers(options.peers ?? [])
   const { findPeers } = options
@@ -243,6 +248,7 @@ export function resolveClientOptions (options: ClientOptions & { [REST_AFTER]?: 
   if (accessToken !== undefined && (typeof accessToken !== 'string' || operatorToken !== undefined)) {
     throw new InvalidArgumentError('accessToken must be the text of an access token, and cannot be used together with operatorToken')
   }
+  if (accessToken?.trim() === '') throw new InvalidArgumentError('accessToken is empty: check that its variable or setting is set')
   // If a peer is cut off but its connection is still open, an attempt gets no response. It must leave time for another peer.
   const attempt = Math.max(1, Math.min(requestMs, Math.floor(requestMs / 3)))
   return {
@@ -330,6 +336,7 @@ export function resolveInit (init: RaftInit = {}): ResolvedInit {
     'dataDir', 'store', 'advertise', 'balanceLeaders', 'patchLibp2p', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger',
     'diskReserve'
   ], 'the options of raft')
+  checkProtections(init)
   checkOperatorToken(init.operatorToken)
   if (init.dataDir !== undefined && init.store !== undefined) throw new InvalidArgumentError('raft takes dataDir or store, not both')
   if (init.dataDir !== undefined && (typeof init.dataDir !== 'string' || init.dataDir === '')) {
@@ -362,12 +369,13 @@ export function resolvePatchLibp2p (given: boolean | undefined): boolean {
 /** Minimum length of an operator token, so that nobody can guess it. */
 const TOKEN_LENGTH = 32
 
-function checkOperatorToken (token: unknown): string | undefined {
+/** @throws InvalidArgumentError */
+export function checkOperatorToken (token: unknown): string | undefined {
   if (token !== undefined && (typeof token !== 'string' || token.length < TOKEN_LENGTH)) {
     throw new InvalidArgumentError(`operatorToken must be a secret of at least ${TOKEN_LENGTH} characters`)
   }
+  if (token?.trim() === '') throw new InvalidArgumentError('operatorToken has only white space: make one with "raftmesh keygen"')
   rememberSecret(token)
-  warnIfBlank(token, 'The operatorToken')
   return token
 }
 

@@ -17,6 +17,8 @@ export interface PoolHooks {
   /** Returns whether the pool may still discard the group. Its leader refuses writes meanwhile. */
   readonly isTentative?: () => boolean
   readonly poolRights?: PoolRights
+  /** Whether the pool serves only this machine. Its namespaces inherit that, whatever their own admission is. */
+  readonly isLocalOnly?: boolean
   /** Returns the settings for the header of a backup. */
   readonly poolSettings?: () => object
   /** For the directory of a pool: selects the rows that may use the reserve of the disks. */

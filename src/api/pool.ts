@@ -23,7 +23,10 @@ export interface PoolNamespaceOptions extends PoolNamespaceSettings,
 
 /** Options of `join` for the directory of a pool. */
 export interface PoolDirectoryOptions extends Pick<JoinOptions, 'bootstrap' | 'preset' | 'timeouts'> {
-  /** With `allow-list`, only peers that the directory has authorized can host, create or use namespaces. Default: as for `join`. */
+  /**
+   * With `allow-list`, only peers that the directory has authorized can host, create or use namespaces. Default: as for `join`, so a pool
+   * without a key serves only this machine. Its namespaces inherit that.
+   */
   admission?: 'open' | 'key' | 'allow-list' | undefined
   /**
    * Makes this node use the directory with this cluster id, in place of the one that it knows. Set it after a restore of the pool. Once

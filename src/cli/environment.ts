@@ -1,4 +1,5 @@
 import { commandOf, commands } from './args.js'
+import { UsageError } from './usage-error.js'
 import type { CommandSpec, Parsed } from './command.js'
 
 const PREFIX = 'RAFTMESH_'
@@ -24,8 +25,12 @@ export function unknownVariables (env: NodeJS.ProcessEnv): string[] {
   })
 }
 
-/** Returns a warning for each empty variable that leaves a command without a key, a token, a secret or TLS. */
-export function emptyCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): string[] {
+/**
+ * Refuses variables that would leave a command without a key, a token, a secret or TLS: empty ones, and those that lack their `_FILE`.
+ *
+ * @throws UsageError
+ */
+export function checkCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): void {
   const { options } = commandOf(parsed)
   const lacks = (option: string): boolean => option in options && parsed.text(option) === undefined
   const hasHttp = parsed.text('http') !== undefined
@@ -33,15 +38,25 @@ export function emptyCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): strin
   const lacksTls = lacks('http-cert') && lacks('http-key')
   const hasSecret = !lacks('secret-file') || (env['RAFTMESH_SECRET'] ?? '') !== ''
   const checks: Array<[variables: string[], isMissing: boolean, effect: string]> = [
-    [['RAFTMESH_KEY_FILE'], lacks('key-file'), 'no encryption key is used'],
-    [['RAFTMESH_TOKEN_FILE'], lacks('token-file'), 'no operator token is used'],
-    [['RAFTMESH_SECRET', 'RAFTMESH_SECRET_FILE'], hasHttp && !hasSecret, 'HTTP clients need no secret'],
-    [['RAFTMESH_METRICS_SECRET_FILE'], hasMetrics && lacks('metrics-secret-file'), 'scrapers need no secret'],
-    [['RAFTMESH_HTTP_CERT', 'RAFTMESH_HTTP_KEY'], (hasHttp || hasMetrics) && lacksTls, 'HTTP is served without TLS']
+    [['RAFTMESH_KEY_FILE'], lacks('key-file'), 'no encryption key would be used'],
+    [['RAFTMESH_TOKEN_FILE'], lacks('token-file'), 'no operator token would be used'],
+    [['RAFTMESH_SECRET', 'RAFTMESH_SECRET_FILE'], hasHttp && !hasSecret, 'the HTTP API would have no secret'],
+    [['RAFTMESH_METRICS_SECRET_FILE'], hasMetrics && lacks('metrics-secret-file'), 'scrapers would need no secret'],
+    [['RAFTMESH_HTTP_CERT', 'RAFTMESH_HTTP_KEY'], (hasHttp || hasMetrics) && lacksTls, 'HTTP would be served without TLS']
   ]
-  // Not refused, because a compose file sets a variable to the empty text if it has no value for it.
-  return checks.flatMap(([variables, isMissing, effect]) => variables.filter(name => isMissing && env[name] === '')
-    .map(name => `The variable ${name} is empty, so ${effect}: give it a value, or unset it if that is intended`))
+  for (const [variables, isMissing, effect] of checks) {
+    const empty = isMissing ? variables.find(name => env[name] === '') : undefined
+    if (empty === undefined) continue
+    throw new UsageError(`The variable ${empty} is empty, so ${effect}: give it a value, or unset it if that is intended`, parsed.command)
+  }
+  // Other commands open nothing, and may run beside a program that reads such a variable.
+  if (parsed.command !== 'start') return
+  const unread = [['RAFTMESH_KEY', lacks('key-file')], ['RAFTMESH_METRICS_SECRET', hasMetrics && lacks('metrics-secret-file')]] as const
+  for (const [name, isMissing] of unread) {
+    if (!isMissing || env[name] === undefined) continue
+    throw new UsageError(`No command reads the variable ${name}, so it would protect nothing: ` +
+      `write its value to a file, and set ${name}_FILE to the path`, 'start')
+  }
 }
 
 function nearest (name: string, known: readonly string[]): string | undefined {

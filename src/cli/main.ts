@@ -10,7 +10,7 @@ import { helpText } from './help.js'
 import { errorLines, exitCode, printLines, warningLine } from './output.js'
 import { stopSignal } from './stop-signal.js'
 import { streamOutput } from './stream-output.js'
-import { emptyCredentials, unknownVariables } from './environment.js'
+import { checkCredentials, unknownVariables } from './environment.js'
 
 markOwnProcess()
 
@@ -33,8 +33,8 @@ async function main (argv: readonly string[]): Promise<number> {
     output.err(`command set ${COMMAND_SET}`)
     return 0
   }
-  const warnings = [...unknownVariables(process.env), ...emptyCredentials(parsed, process.env)]
-  for (const message of warnings) output.err(warningLine(message, parsed.flag('json')))
+  checkCredentials(parsed, process.env)
+  for (const message of unknownVariables(process.env)) output.err(warningLine(message, parsed.flag('json')))
   return await execute(parsed, { signal: stopSignal(process, systemClock), output })
 }
 

@@ -5,6 +5,7 @@ import { InvalidArgumentError } from '../errors.js'
 import { resolveClientOptions } from '../api/options.js'
 import { Client } from '../client/client.js'
 import { commandLog, commandLogger } from './logger.js'
+import { keyOption } from '../api/protections.js'
 import type { ClientInit, OneNode } from './reached-node.js'
 
 /** Returns a client that sends all its requests to one node. */
@@ -13,7 +14,7 @@ export function oneNodeClient (
 ): Client {
   return new Client({
     namespace,
-    options: resolveClientOptions({ peers: [peerId], timeouts: { request: timeoutMs, attempt: timeoutMs }, encryptionKey }),
+    options: resolveClientOptions({ peers: [peerId], timeouts: { request: timeoutMs, attempt: timeoutMs }, ...keyOption(encryptionKey) }),
     port,
     self,
     followsNode: true,

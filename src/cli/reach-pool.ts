@@ -6,6 +6,7 @@ import { FOR_POOL } from '../api/pool-hooks.js'
 import { PoolAdmin } from '../pool/admin.js'
 import { Directory, SETTINGS } from '../pool/directory.js'
 import { passedClient } from './passed-client.js'
+import { keyOption } from '../api/protections.js'
 import type { Client } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PoolRestorer } from '../pool/restore/restorer.js'
@@ -57,13 +58,13 @@ export async function clientInPool (node: ReachedNode, namespace: string, init: 
   const { encryptionKey, timeoutMs, signal } = init
   await using directory = await findDirectory(node, pool, init, notHosted)
   if (!await isDirectory(directory, init)) throw notHosted
-  const opened = await (await node.guest(init)).pool(pool, { hosts: false, encryptionKey, signal })
+  const opened = await (await node.guest(init)).pool(pool, { hosts: false, ...keyOption(encryptionKey), signal })
   return await opened.client(name, { timeouts: { request: timeoutMs }, signal, ...{ [FOR_POOL]: false } })
 }
 
 async function findDirectory (node: ReachedNode, pool: string, init: ClientInit, notHosted: Error): Promise<Client> {
   const { encryptionKey, timeoutMs, signal } = init
-  const client = (await node.guest(init)).client(pool, { encryptionKey, timeouts: { request: timeoutMs } })
+  const client = (await node.guest(init)).client(pool, { ...keyOption(encryptionKey), timeouts: { request: timeoutMs } })
   try {
     await client.members({ signal })
     return client

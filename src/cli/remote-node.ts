@@ -14,6 +14,7 @@ import { requestConnection } from '../client/request-connection.js'
 import { readToken } from './token.js'
 import { checkAddress } from '../api/address.js'
 import { nodeRequest } from '../protocol/requests.js'
+import { keyOption } from '../api/protections.js'
 import type { Client } from '../api/api.js'
 import type { InProcessNode } from '../create-node.js'
 import type { CommandPort } from '../protocol/requests.js'
@@ -76,7 +77,8 @@ export class RemoteNode implements ReachedNode {
     await this.#checkHosted(namespace, init)
     const { encryptionKey, timeoutMs } = init
     return this.node.client(namespace, {
-      peers: [...this.peers], timeouts: { request: timeoutMs }, encryptionKey, ...(operatorToken === undefined ? {} : { operatorToken }),
+      peers: [...this.peers], timeouts: { request: timeoutMs }, ...keyOption(encryptionKey),
+      ...(operatorToken === undefined ? {} : { operatorToken }),
       findPeers: this.bare.length === 0 ? undefined : async ({ signal }) => await this.#presentPeers(signal)
     })
   }

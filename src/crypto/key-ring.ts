@@ -89,9 +89,11 @@ export class KeyRing {
     return id
   }
 
-  /** Makes a key of the ring the current one: it seals from now on. Every other node must have it first. */
+  /** Makes a key of the ring the current one: it seals from now on. Every other node must have it first. Refuses a weak key. */
   use (id: string): void {
-    this.#current = this.#require(id)
+    const key = this.#require(id)
+    if (key !== this.#current && isWeak(key)) throw weakKeyError(key, 'change the key')
+    this.#current = key
     this.#changed()
   }
 
@@ -142,20 +144,26 @@ function mayShowAsId (id: unknown): boolean {
 /** Returns a new random secret as base64url text, for a file or a setting. */
 export function generateEncryptionKey (): string { return randomBytes(KEY_BYTES).toString('base64url') }
 
+/** Returns whether a key has zeros in place of random bytes. Such a key still opens what it has sealed. */
+export function isWeak (key: EncryptionKey): boolean {
+  const bytes = key[SECRET]
+  const zeros = bytes.reduce((sum, byte) => sum + Number(byte === 0), 0)
+  // In `Uint8Array.from(text)`, a digit is at most 9, and every other character is 0.
+  return zeros > bytes.length / 2 || (zeros > 0 && bytes.every(byte => byte <= 9))
+}
+
+/** Returns the refusal of a weak key. `action` follows "Cannot". */
+export function weakKeyError ({ id }: EncryptionKey, action: string, advice = ''): EncryptionKeyError {
+  return new EncryptionKeyError(`Cannot ${action}: the key ${id} has zeros in place of random bytes, as from [...text] or ` +
+    `Uint8Array.from(text), so it is easy to guess. Make a key with \`raftmesh keygen\`, and pass its text${advice}`)
+}
+
 /** Ids of the keys that had their warning. A program may pass the same key to thousands of namespaces. */
 const warned = new Set<string>()
 
 /** Warns of text that was turned into bytes by mistake. The bytes stay the key, because data may be sealed with them already. */
 function warnIfText (bytes: Uint8Array, id: string): void {
   if (warned.has(id)) return
-  // As a number, a digit is at most 9, and every other character is 0.
-  if (bytes.includes(0) && bytes.every(byte => byte <= 9)) {
-    warned.add(id)
-    emitWarning(`The encryption key ${id} has zeros in place of random bytes, as from [...text] or Uint8Array.from(text), so it ` +
-      'is easy to guess. For a new namespace, pass the text itself. If this key is in use already, keep it in the ring until you have ' +
-      'changed to a new key', 'RAFTMESH_WEAK_KEY')
-    return
-  }
   if (!KEY_TEXT.test(tryDecodeText(bytes)?.trim().split(/\s/, 1)[0] ?? '')) return
   warned.add(id)
   emitWarning(`The encryption key ${id} was given as bytes that are base64 text, as from readFile(path) without 'utf8'. ` +

@@ -9,6 +9,8 @@ import { newIdentity } from '../node/restore/restored-group.js'
 import { openGroupStorage, openNodeStore, RoomGuard } from '../storage/index.js'
 import { identityOf } from './node-identity.js'
 import { roomOf } from './room.js'
+import { checkProtections } from '../api/protections.js'
+import { isWeak, weakKeyError } from '../crypto/key-ring.js'
 import type { BackupHeader } from '../backup/backup-file.js'
 import type { JoinOptions } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -37,8 +39,12 @@ export interface Restored { readonly clusterId: string, readonly header: BackupH
 export async function restoreGroup (source: AsyncIterable<Uint8Array>, options: RestoreOptions): Promise<Restored> {
   const { dataDir, namespace, signal } = options
   checkNamespace(namespace)
+  checkProtections(options)
   const keys = resolveKeyRing(options.encryptionKey)
   const backup = await openBackup(source, keys)
+  if (keys !== undefined && keys.current.id !== backup.header.key?.id && isWeak(keys.current)) {
+    throw weakKeyError(keys.current, `restore ${namespace} with another key than that of its backup`)
+  }
   await using store = await openNodeStore(dataDir, { signal })
   const storage = await openGroupStorage(store.store, namespace, keys === undefined ? {} : { keys })
   try {

@@ -2,6 +2,7 @@ import { withSummary } from '../base/print-as.js'
 import { resolveKeyRing } from '../api/options.js'
 import { openBackupStore } from '../backup/store/index.js'
 import { checkOptions } from '../base/arguments.js'
+import { checkProtections } from '../api/protections.js'
 import type { JoinOptions } from '../api/api.js'
 import type { BackupHeader } from '../backup/backup-file.js'
 import type {
@@ -47,6 +48,7 @@ export interface Backups {
  */
 export function openBackups (place: string, options: OpenBackupsOptions = {}): Backups {
   checkOptions(options, ['encryptionKey', 'env'], 'the options of openBackups')
+  checkProtections(options)
   const keys = resolveKeyRing(options.encryptionKey)
   const store = openBackupStore(place, options)
   return withSummary('Backups', ['location'], {

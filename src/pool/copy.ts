@@ -8,6 +8,7 @@ import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
 import { withHooks } from '../api/pool-hooks.js'
 import { isTransient } from '../base/failures.js'
+import { keyOption } from '../api/protections.js'
 import type { CopyCondition } from './copy-health.js'
 import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
@@ -208,6 +209,7 @@ export class Copy {
       ...how,
       ...withHooks({
         keepsVotes: true,
+        isLocalOnly: options.isLocalOnly && own.encryptionKey === undefined,
         // Only an operator can have replaced a confirmed copy by another group.
         keepsOtherGroup: state === 'ready' && !arriving.includes(this.init.ports.self),
         isTentative: () => this.#readyId === undefined || this.#readyId !== (id ?? this.#cluster?.clusterId),
@@ -301,7 +303,7 @@ export class Copy {
     const { ports: { raft, self }, options } = this.init
     if (arriving.length > 0 || state !== 'ready') return false
     await using client = raft.client(this.#namespace, {
-      peers: [...nodes], clusterId: id, encryptionKey: options.optionsOf(this.name).join.encryptionKey
+      peers: [...nodes], clusterId: id, ...keyOption(options.optionsOf(this.name).join.encryptionKey)
     })
     const { members } = await client.members({ signal })
     const voters = members.filter(({ voter }) => voter).map(({ peer }) => peer.toString())

@@ -5,6 +5,7 @@ import { timeLimit } from '../base/async/signals.js'
 import { ROLE } from './identity.js'
 import { loop } from './loop.js'
 import { DIRECTORY_SIZE } from './options.js'
+import { keyOption } from '../api/protections.js'
 import type { DirectoryRole } from './directory.js'
 import type { DirectoryIdentity } from './identity.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
@@ -79,7 +80,7 @@ export class DirectoryMember {
   async close (): Promise<void> { await this.#cluster?.close() }
 
   #client (): Client {
-    return this.ports.raft.client(this.pool, { encryptionKey: this.options.encryptionKey, ...withHooks({ binding: this.identity }) })
+    return this.ports.raft.client(this.pool, { ...keyOption(this.options.encryptionKey), ...withHooks({ binding: this.identity }) })
   }
 
   async #isFull (): Promise<boolean> {

@@ -5,6 +5,7 @@ import { LinkedSignal } from '../base/async/signals.js'
 import { isTransient } from '../base/failures.js'
 import { FOR_POOL } from '../api/pool-hooks.js'
 import { NODES } from './directory.js'
+import { keyOption } from '../api/protections.js'
 import type { PoolAdmin } from './admin.js'
 import type { Directory, NodeRecord, Placement } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
@@ -144,7 +145,7 @@ export class Handles {
       ...{ [REST_AFTER]: REST_MS },
       peers: [...location.nodes],
       clusterId: location.id,
-      encryptionKey: options.optionsOf(name).join.encryptionKey,
+      ...keyOption(options.optionsOf(name).join.encryptionKey),
       findPeers: async limit => await this.#findPeers(name, location.id, limit)
     })
   }

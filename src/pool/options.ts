@@ -3,6 +3,7 @@ import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe, quote 
 import { resolveBackupOptions } from '../api/backup-options.js'
 import { checkClusterId, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
 import { checkQuota } from '../api/validate.js'
+import { checkProtections, keyOption } from '../api/protections.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
 import type { ResolvedBackupOptions } from '../api/backup-options.js'
@@ -22,6 +23,8 @@ export interface ResolvedPoolOptions {
   readonly zone: string | undefined
   readonly repairMs: number
   readonly hosts: boolean
+  /** Whether this node hosts the pool only for its machine, because the pool has no key, and the program has chosen no admission. */
+  readonly isLocalOnly: boolean
   readonly directory: JoinOptions
   readonly backups: ResolvedBackupOptions | undefined
   /** The encryption keys of the directory. */
@@ -38,6 +41,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   refuseMachine(options)
   refuseMachine(options?.directory)
   checkOptions(options, known, 'the options of pool')
+  checkProtections(options)
   checkOptions(options.directory, ['bootstrap', 'admission', 'preset', 'timeouts', 'clusterId'], 'the option directory')
   // A function would only keep a node from being a member. As a client of the directory, it could still host and create.
   checkOneOf(options.directory?.admission, ['open', 'key', 'allow-list'], 'open', 'directory.admission')
@@ -54,13 +58,16 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const encryptionKey = resolveKeyRing(options.encryptionKey)
   const chosen = options.directory?.clusterId
   const clusterId = chosen === undefined ? undefined : checkClusterId(chosen)
-  const directory = { ...options.directory, clusterId: undefined, encryptionKey, maxVoters: DIRECTORY_SIZE, optional: options.optional }
-  resolveJoinOptions(directory)
+  const directory = {
+    ...options.directory, clusterId: undefined, ...keyOption(encryptionKey), maxVoters: DIRECTORY_SIZE, optional: options.optional
+  }
+  const isLocalOnly = resolveJoinOptions(directory).isLocalOnly === true && hosts
 
   const complete = (own: PoolNamespaceOptions): NamespaceOptions => {
     refuseMachine(own)
     checkOptions(own, NAMESPACE_OPTIONS, 'the option namespaces')
-    const { quota, ...join } = { ...own, encryptionKey: own?.encryptionKey ?? encryptionKey }
+    checkProtections(own)
+    const { quota, ...join } = { ...own, ...keyOption(own?.encryptionKey ?? encryptionKey) }
     checkSettings({ quota })
     resolveJoinOptions(join)
     return { quota, join }
@@ -68,7 +75,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const common = complete(typeof namespaces === 'function' ? {} : namespaces)
   const optionsOf = (name: string): NamespaceOptions => typeof namespaces === 'function' ? complete(namespaces(name)) : common
   const backups = options.backups === undefined ? undefined : resolveBackupOptions(options.backups)
-  return { replicas, zone, repairMs, hosts, backups, directory, keys: encryptionKey, clusterId, optionsOf }
+  return { replicas, zone, repairMs, hosts, isLocalOnly, backups, directory, keys: encryptionKey, clusterId, optionsOf }
 }
 
 /** Says why the option `machine` of `join` is missing, which the list of known options would not. */

@@ -1,4 +1,4 @@
-import { NamespaceDeletedError, NotFoundError } from '../errors.js'
+import { NamespaceDeletedError, NotFoundError, UnknownNamespaceError } from '../errors.js'
 import { traceCalls } from '../base/caller-stack.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { FreshRuns } from '../base/async/fresh-runs.js'
@@ -19,6 +19,8 @@ import { DirectoryMember } from './directory-member.js'
 import { waitUntil } from './wait.js'
 import { poolClosedError, poolStoppedError, Workers } from './workers/workers.js'
 import { printAs } from '../base/print-as.js'
+import { checkProtections, keyOption } from '../api/protections.js'
+import { isWeak, weakKeyError } from '../crypto/key-ring.js'
 import type { Location } from './handles.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
@@ -49,6 +51,7 @@ export async function createPool (ports: PoolPorts, name: string, given: PoolOpt
   const { memory } = ports
   const options = resolvePoolOptions(given, memory !== undefined)
   given.signal?.throwIfAborted()
+  ports.setLocalOnly?.(options.isLocalOnly)
   const identity = new DirectoryIdentity(ports, name, options)
   const member = memory === undefined || !options.hosts ? undefined : new DirectoryMember(ports, memory, name, options.directory, identity)
   identity.onDeleted = () => { member?.restart() }
@@ -105,7 +108,7 @@ export class Pool implements PoolApi {
     private readonly member: DirectoryMember | undefined, private readonly identity: DirectoryIdentity
   ) {
     const { raft, memory, clock, random, reach, self } = ports
-    const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey, ...withHooks({ binding: identity }) })
+    const client = this.#client = raft.client(name, { ...keyOption(options.keys), ...withHooks({ binding: identity }) })
     identity.onEnded = () => { this.stop().catch((error: unknown) => { ports.log.error('the pool %s has not stopped: %e', name, error) }) }
     const directory = this.#directory = new Directory(client)
     const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self, whenServing: this.#whenServing })
@@ -148,11 +151,19 @@ export class Pool implements PoolApi {
     if (settings === undefined) return await this.#handles.open(name, undefined, options)
     const { quota, preset } = settings
     const common = this.options.optionsOf(name)
+    const key = resolveKeyRing(common.join.encryptionKey)?.current
+    // The key of the directory stays in use for new names, so that a stored pool keeps working.
+    if (key !== undefined && isWeak(key) && key.id !== this.options.keys?.current.id) {
+      return await this.#handles.open(name, undefined, options).catch((error: unknown) => {
+        throw error instanceof UnknownNamespaceError ? weakKeyError(key, `create ${this.#directory.namespaceOf(name)}`) : error
+      })
+    }
     return await this.#handles.open(name, { quota: quota ?? common.quota, preset: preset ?? common.join.preset }, options)
   }
 
   async client (name: string, options: PoolClientOptions = {}): Promise<Client> {
     checkOptions(options, ['preset', 'timeouts', 'accessToken', 'signal'], 'the options of client')
+    checkProtections(options)
     this.#checkOpen()
     this.#directory.namespaceOf(name)
     await this.#whenServing(options)

@@ -48,6 +48,8 @@ export interface PoolPorts {
   /** Closes a namespace, and resolves when its data on this node can never be opened again. It is erased in the background. */
   readonly discardData: (namespace: string) => Promise<void>
   readonly directories: KnownDirectories
+  /** Says whether the pool serves only this machine. Throws InvalidArgumentError if it does, and the node's options reach further. */
+  readonly setLocalOnly?: (isLocalOnly: boolean) => void
   /** Returns whether a write to this node's disk is overdue. */
   readonly isDiskStalled: () => boolean
   /** Returns the free space of this node's disk. */

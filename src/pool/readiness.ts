@@ -6,6 +6,7 @@ import { stepOf } from './adoption-alarms.js'
 import { PLACEMENTS, without } from './directory.js'
 import { takesCopies } from './planned-load.js'
 import { plannedNodes } from './status.js'
+import { keyOption } from '../api/protections.js'
 import type { Directory, NodeRows, Placement } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
@@ -129,7 +130,7 @@ export class PoolReadiness {
     await using client = raft.client(directory.namespaceOf(name), {
       peers,
       clusterId: placement.id,
-      encryptionKey: optionsOf(name).join.encryptionKey,
+      ...keyOption(optionsOf(name).join.encryptionKey),
       findPeers: async () => [...peers, ...peers.flatMap(peer => nodes.records.get(peer)?.value.addresses ?? [])]
     })
     const isHere = without(placement.nodes, placement.arriving).includes(self)

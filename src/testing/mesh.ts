@@ -18,6 +18,7 @@ import { Member } from './member.js'
 import { Network } from './network.js'
 import { joinOptionsOf, resolveMeshOptions } from './options.js'
 import { allFinished, waitFor } from './wait.js'
+import { keyOption } from '../api/protections.js'
 import type { Client, ClientOptions, Cluster, JoinOptions, RaftNode } from '../api/api.js'
 import type { ResolvedMeshOptions } from './options.js'
 import type { TestJoinOptions, TestMesh, TestMeshOptions, TestNode, TestWaitOptions } from './types.js'
@@ -146,7 +147,7 @@ class Mesh implements TestMesh {
     const node = await starting
     await this.#network.add(node)
     this.#closing.signal.throwIfAborted()
-    return node.client(namespace, { encryptionKey, peers: this.nodes.map(({ peerId }) => peerId), ...own })
+    return node.client(namespace, { ...keyOption(encryptionKey), peers: this.nodes.map(({ peerId }) => peerId), ...own })
   }
 
   async leader (options?: TestWaitOptions): Promise<TestNode> {

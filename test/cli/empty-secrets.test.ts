@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { readSettings } from '../../examples/shared/settings.js'
 import { parseCommand } from '../../src/cli/args.js'
-import { emptyCredentials } from '../../src/cli/environment.js'
+import { checkCredentials } from '../../src/cli/environment.js'
 import { httpServerOptions, metricsServerOptions } from '../../src/cli/commands/http.js'
 import { keyRing } from '../../src/cli/key-file.js'
 import { readToken } from '../../src/cli/token.js'
@@ -71,28 +71,37 @@ it('gives --metrics only a secret of its own', async () => {
 })
 
 describe('an empty variable', () => {
-  const warnings = (argv: string[], env: NodeJS.ProcessEnv): string[] => emptyCredentials(parseCommand(argv, env) as Parsed, env)
+  const check = (argv: string[], env: NodeJS.ProcessEnv) => () => { checkCredentials(parseCommand(argv, env) as Parsed, env) }
 
   it.each([
     ['RAFTMESH_KEY_FILE', HTTP, 'no encryption key'], ['RAFTMESH_KEY_FILE', ['get', '/raft/a', 'k'], 'no encryption key'],
     ['RAFTMESH_TOKEN_FILE', HTTP, 'no operator token'], ['RAFTMESH_TOKEN_FILE', ['transfer', '/raft/a'], 'no operator token'],
-    ['RAFTMESH_SECRET', HTTP, 'HTTP clients need no secret'], ['RAFTMESH_SECRET_FILE', HTTP, 'HTTP clients need no secret'],
-    ['RAFTMESH_METRICS_SECRET_FILE', ['start', '--metrics', '127.0.0.1:0'], 'scrapers need no secret'],
-    ['RAFTMESH_HTTP_CERT', HTTP, 'HTTP is served without TLS'], ['RAFTMESH_HTTP_KEY', HTTP, 'HTTP is served without TLS']
-  ])('%s causes a warning for %j', (name, argv, effect) => {
-    expect(warnings(argv, { [name]: '' })).toEqual([expect.stringContaining(`${name} is empty, so ${effect}`)])
-    expect(warnings(argv, {})).toEqual([])
+    ['RAFTMESH_SECRET', HTTP, 'the HTTP API would have no secret'], ['RAFTMESH_SECRET_FILE', HTTP, 'the HTTP API would have no secret'],
+    ['RAFTMESH_METRICS_SECRET_FILE', ['start', '--metrics', '127.0.0.1:0'], 'scrapers would need no secret'],
+    ['RAFTMESH_HTTP_CERT', HTTP, 'HTTP would be served without TLS'], ['RAFTMESH_HTTP_KEY', HTTP, 'HTTP would be served without TLS']
+  ])('%s is refused for %j', (name, argv, effect) => {
+    expect(check(argv, { [name]: '' })).toThrow(`${name} is empty, so ${effect}`)
+    expect(check(argv, {})).not.toThrow()
   })
 
   it.each<[string[], NodeJS.ProcessEnv]>([
     [['start', '--key-file', 'a'], { RAFTMESH_KEY_FILE: '' }], [['keygen'], { RAFTMESH_KEY_FILE: '' }], [['start'], { RAFTMESH_SECRET: '' }],
     [HTTP, { RAFTMESH_SECRET: '', RAFTMESH_SECRET_FILE: 'a' }], [HTTP, { RAFTMESH_SECRET: key, RAFTMESH_SECRET_FILE: '' }]
-  ])('causes none where it has no effect: case %#', (argv, env) => { expect(warnings(argv, env)).toEqual([]) })
+  ])('is ignored where it has no effect: case %#', (argv, env) => { expect(check(argv, env)).not.toThrow() })
 
-  it('causes a warning in the examples, if it is for a secret', () => {
+  it.each(['RAFTMESH_KEY', 'RAFTMESH_METRICS_SECRET'])('or %s, which no command reads, does not start an open node', name => {
+    const start = ['start', '--admission', 'open', '--metrics', '127.0.0.1:0']
+    expect(check(start, { [name]: key })).toThrow(`set ${name}_FILE to the path`)
+    expect(check(start, { [name]: key, [`${name}_FILE`]: 'a' })).not.toThrow()
+    expect(check(['status', '/raft/a'], { [name]: key })).not.toThrow()
+  })
+
+  it('ends the examples, if it is for a secret', () => {
     const error = vi.spyOn(console, 'error').mockReturnValue()
+    vi.spyOn(process, 'exit').mockImplementation(code => { throw new Error(`exit ${code}`) })
     vi.stubEnv('API_TOKEN', '').stubEnv('HTTP_ADDR', '')
-    expect(readSettings({ API_TOKEN: z.string().optional(), HTTP_ADDR: z.string().optional() })).toEqual({})
+    expect(readSettings({ HTTP_ADDR: z.string().optional() })).toEqual({})
+    expect(() => readSettings({ API_TOKEN: z.string().optional() })).toThrow('exit 2')
     expect(error).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('API_TOKEN is empty'))
   })
 })
@@ -104,6 +113,7 @@ describe('the library', () => {
     ['secret', secret => resolveGatewayOptions({ secret })],
     ['operatorToken of a node', operatorToken => resolveInit({ operatorToken })],
     ['operatorToken of a client', operatorToken => resolveClientOptions({ peers, operatorToken })],
+    ['accessToken', accessToken => resolveClientOptions({ accessToken })],
     ['encryptionKey of a member', encryptionKey => resolveJoinOptions({ encryptionKey })],
     ['encryptionKey of a client', encryptionKey => resolveClientOptions({ encryptionKey })],
     ['older key', empty => resolveJoinOptions({ encryptionKey: { keys: [key, empty] } })]
@@ -113,10 +123,15 @@ describe('the library', () => {
 
   it('refuses a ring without keys', () => { expect(() => new KeyRing({ keys: [] })).toThrow('at least one key') })
 
-  it('warns of a long secret or token that has only white space', () => {
+  it('refuses a long operator token that has only white space', () => {
+    const operatorToken = ' '.repeat(32)
+    expect(() => resolveInit({ operatorToken })).toThrow('operatorToken has only white space')
+    expect(() => resolveClientOptions({ peers, operatorToken })).toThrow('operatorToken has only white space')
+  })
+
+  it('warns of a long secret that has only white space', () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
     resolveGatewayOptions({ secret: ' '.repeat(32) })
-    resolveInit({ operatorToken: ' '.repeat(32) })
-    expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('secret of the gateway has only'), expect.stringContaining('operatorToken has only')])
+    expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('secret of the gateway has only')])
   })
 })

@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { resolveKeyRing } from '../../src/api/options.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { EncryptionKeyError, InvalidArgumentError } from '../../src/errors.js'
@@ -22,10 +22,18 @@ it.each([
   expect(() => resolveKeyRing(value as never)).toThrow(remedy)
 })
 
-it('the characters of a key stay the weak key that they were, with one warning', () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  const id = new KeyRing(key).add([...key] as never)
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining(id), expect.objectContaining({ code: 'RAFTMESH_WEAK_KEY' }))
-  expect(new KeyRing(Uint8Array.from(key, char => Number(char))).current.id).toBe(id)
-  expect(warn).toHaveBeenCalledOnce()
+it('the characters of a key stay the weak key that they were, and no ring changes to it', () => {
+  const ring = new KeyRing(key)
+  const id = ring.add([...key] as never)
+  expect(() => { ring.use(id) }).toThrow(`the key ${id} has zeros in place of random bytes`)
+  const weak = new KeyRing(Uint8Array.from(key, char => Number(char)))
+  expect(weak.current.id).toBe(id)
+  weak.use(id)
+  weak.use(weak.add(key))
+  expect(weak.current.id).toBe(ring.current.id)
+})
+
+it.each(['A'.repeat(43), Buffer.concat([Buffer.from('password')], 32)])('a key of mostly zeros is weak in any form: %#', secret => {
+  const ring = new KeyRing(key)
+  expect(() => { ring.use(ring.add(secret)) }).toThrow(EncryptionKeyError)
 })

@@ -2,18 +2,18 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from 'vitest'
 import { createNode } from '../../src/index.js'
 import { InvalidArgumentError } from '../../src/errors.js'
-import { resolveJoinOptions } from '../../src/api/options.js'
-import { OpenWarning } from '../../src/node/service/open-warning.js'
+import { furtherReach } from '../../src/net/local-only.js'
 import { isLoopback } from '../../src/net/peers/addresses.js'
-import { generateEncryptionKey } from '../../src/crypto/index.js'
-
-const everywhere = [multiaddr('/ip4/127.0.0.1/tcp/4001'), multiaddr('/ip4/0.0.0.0/tcp/4001')]
 
 describe('a node that is not told where to listen', () => {
   it('refuses a bootstrap address on another machine, and names the option', async () => {
     const starting = createNode({ dataDir: '/nowhere', bootstrap: ['/ip4/127.0.0.1/tcp/4001', '/dns4/node1/tcp/4001'] })
     await expect(starting).rejects.toThrow(InvalidArgumentError)
     await expect(starting).rejects.toThrow(/\/dns4\/node1\/tcp\/4001 is on another machine.*set the option listen/)
+  })
+
+  it('refuses mdns, and names the option', async () => {
+    await expect(createNode({ dataDir: '/nowhere', mdns: true })).rejects.toThrow(/^mdns .*set the option listen.*0\.0\.0\.0/)
   })
 
   it.each([
@@ -24,24 +24,15 @@ describe('a node that is not told where to listen', () => {
   })
 })
 
-describe('the warning about open namespaces', () => {
-  const open = resolveJoinOptions()
+describe('the reach of a node', () => {
+  const [local, other] = [multiaddr('/ip4/127.0.0.1/tcp/1'), multiaddr('/ip4/10.0.0.1/tcp/1')]
 
-  it('comes once, for the first namespace that others can reach', () => {
-    const warnings: string[] = []
-    const warning = new OpenWarning(message => { warnings.push(message) })
-    warning.check('/raft/here', open, everywhere.slice(0, 1))
-    expect(warnings).toEqual([])
-    for (const namespace of ['/raft/a', '/raft/b']) warning.check(namespace, open, everywhere)
-    expect(warnings).toEqual([expect.stringMatching(/\/ip4\/0\.0\.0\.0\/tcp\/4001.*\/raft\/a.*encryptionKey.*"allow-list".*mode "founders"/)])
-  })
+  it.each([
+    [{ listen: [local, other] }, 'listens on /ip4/10.0.0.1'], [{ announce: [other] }, 'announces'], [{ bootstrap: [other] }, 'connects to'],
+    [{ listen: [local.encapsulate('/p2p-circuit')] }, 'p2p-circuit'], [{ listen: [local], mdns: true }, 'mDNS']
+  ])('goes beyond its machine: case %#', (reach, text) => { expect(furtherReach(reach)).toContain(text) })
 
-  it('does not come with a key, an allow-list or a function that admits members', () => {
-    const warning = new OpenWarning(message => { throw new Error(message) })
-    const closed = [
-      { encryptionKey: generateEncryptionKey() }, { admission: () => true },
-      { admission: 'allow-list', bootstrap: { mode: 'founders', founders: ['12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe'] } }
-    ] as const
-    for (const options of closed) warning.check('/raft/a', resolveJoinOptions(options as Parameters<typeof resolveJoinOptions>[0]), everywhere)
+  it('stays on its machine with loopback addresses', () => {
+    expect(furtherReach({ listen: [local], announce: [local], bootstrap: [local], mdns: false })).toBeUndefined()
   })
 })

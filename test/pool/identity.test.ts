@@ -7,6 +7,7 @@ import { ClientGroup } from '../../src/client/client-group.js'
 import { DirectoryIdentity } from '../../src/pool/identity.js'
 import { resolvePoolOptions } from '../../src/pool/options.js'
 import { ManualClock } from '../node/support/manual-clock.js'
+import { keyOption } from '../../src/api/protections.js'
 import type { PoolPorts } from '../../src/pool/ports.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -18,7 +19,7 @@ const KEY = new Uint8Array(32).fill(7)
 async function isEndedBy (peer: PeerId, encryptionKey?: Uint8Array): Promise<boolean> {
   const directories = { tell: () => {}, keep: async () => {}, provesKey: async (_: unknown, other: PeerId) => other.equals(keyHolder) }
   const ports = { clock: new ManualClock(), random: () => 0, log: silentLog, directories } as unknown as PoolPorts
-  const identity = new DirectoryIdentity(ports, '/raft/pool', resolvePoolOptions({ encryptionKey }, false))
+  const identity = new DirectoryIdentity(ports, '/raft/pool', resolvePoolOptions({ ...keyOption(encryptionKey) }, false))
   identity.bind('ab'.repeat(32))
   identity.served(server)
   const port = { request: async () => ({ id: 1, deleted: {} }) }

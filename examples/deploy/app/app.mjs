@@ -38,7 +38,7 @@ await node.serveHttp({ metricsOnly: true, host: '0.0.0.0', port: 9464 })
 
 /** Joins a namespace. Only a deploy that names it in FOUND may found its group. */
 const join = (namespace, options) => node.join(namespace, {
-  encryptionKey: KEY, // an empty key is refused, but undefined would leave the namespace open
+  encryptionKey: KEY,
   bootstrap: FOUND.split(',').includes(namespace) ? { mode: 'expect', expect: Number(REPLICAS) } : { mode: 'join' },
   ...options
 })

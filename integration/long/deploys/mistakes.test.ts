@@ -5,6 +5,7 @@ import { runCli } from '../../support/cli-process.js'
 import { DelayingProxy } from '../../support/delaying-proxy.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import { Machines, WAIT } from './apps.js'
+import { keyOption } from '../../../src/api/protections.js'
 import type { App } from './apps.js'
 import type { JoinOptions, RaftNode } from '../../../src/index.js'
 
@@ -21,7 +22,7 @@ describe('new nodes', () => {
     const blue = await machines.launch(BLUE, BLUE, THREE)
     // They meet each other first. A node that only meets refusals ends at once.
     for (const app of blue) app.signal('SIGSTOP')
-    const green = GREEN.map(machine => machines.start(machine, ALL, { ...THREE, encryptionKey }))
+    const green = GREEN.map(machine => machines.start(machine, ALL, { bootstrap: THREE.bootstrap, ...keyOption(encryptionKey) }))
     await Promise.all(green.map(async ({ joined }) => await joined))
     for (const app of blue) app.signal('SIGCONT')
     for (const app of green) await app.untilPrinted(/founds no group, because the node at the bootstrap address .* is sealed with key/)

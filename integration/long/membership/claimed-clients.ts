@@ -9,6 +9,7 @@ import { createNode } from '../../../src/index.js'
 import { recoverGroup } from '../../../src/offline/recover.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { Network } from '../../../src/testing/network.js'
+import { keyOption } from '../../../src/api/protections.js'
 import type { Client, ClientOptions, Cluster, JoinOptions, RaftNode } from '../../../src/index.js'
 import type { PeerId, PrivateKey } from '@libp2p/interface'
 
@@ -42,7 +43,7 @@ export class Scene implements AsyncDisposable {
   async join (name: string, options: JoinOptions = { bootstrap: { mode: 'expect', expect: 3 } }): Promise<Cluster> {
     const node = await this.#start(name, this.#versionOf(name).createNode, join(this.directory, name))
     await this.network.add(node)
-    this.#clusters.set(name, await node.join(NS, { encryptionKey: this.options.encryptionKey, ...options }))
+    this.#clusters.set(name, await node.join(NS, { ...keyOption(this.options.encryptionKey), ...options }))
     return this.cluster(name)
   }
 
@@ -55,7 +56,7 @@ export class Scene implements AsyncDisposable {
   /** Makes a client on a node of its own, whose options name only the member `via`. */
   async client (name: string, via: string, options: ClientOptions = {}): Promise<Client> {
     const node = await this.#start(name, createNode)
-    const client = node.client(NS, { encryptionKey: this.options.encryptionKey, peers: this.node(via).addresses(), ...options })
+    const client = node.client(NS, { ...keyOption(this.options.encryptionKey), peers: this.node(via).addresses(), ...options })
     await client.barrier()
     await this.network.add(node)
     return client
@@ -86,7 +87,7 @@ export class Scene implements AsyncDisposable {
       await this.join(other)
     }
     if (this.#clusters.size > 1) for (const cluster of this.#clusters.values()) await vi.waitFor(async () => { await cluster.barrier() }, SOON)
-    const { keys } = resolveClientOptions({ encryptionKey: this.options.encryptionKey })
+    const { keys } = resolveClientOptions({ ...keyOption(this.options.encryptionKey) })
     await this.#versionOf(name).recoverGroup({ dataDir: join(this.directory, name), namespace: NS, keys, confirm: async () => true })
     const cluster = await this.join(name)
     await vi.waitFor(async () => { await cluster.barrier() }, SOON)

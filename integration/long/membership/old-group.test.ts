@@ -4,6 +4,7 @@ import { GONE_ON_MS } from '../../../src/lineage/recovery.js'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { builtCheckout, hasCheckout, importBuilt, SET_11_RELEASE } from '../../../test/compatibility/old-version.js'
 import { eventually, expectOrders, listen, NS, Site, soon, takeOrders } from '../../support/site.js'
+import { keyOption } from '../../../src/api/protections.js'
 import type { Raftmesh } from '../../../test/compatibility/old-version.js'
 
 describe.concurrent('an old group that has had a leader for a minute when it meets the recovered one', { timeout: 300_000 }, () => {
@@ -45,7 +46,7 @@ it('a recovered node that starts late leaves members and clients of 0.3.0 in the
   const { old } = await site.outage(release.createNode)
   await site.join('a', [], {}, release.createNode)
   const upgraded = await site.join('b', ['a'])
-  const client = (await site.start('client', ['a'], release.createNode)).client(NS, { encryptionKey: site.options.encryptionKey })
+  const client = (await site.start('client', ['a'], release.createNode)).client(NS, { ...keyOption(site.options.encryptionKey) })
   await upgraded.waitForLeader(soon())
   await takeOrders(client)
   await using watch = await client.watch({ prefix: 'last' })

@@ -3,6 +3,7 @@ import { HOUR, MINUTE, SECOND } from '../../support/mesh/clock.js'
 import { Group } from '../../support/mesh/groups.js'
 import { Mesh } from '../../support/mesh/mesh.js'
 import { playScenario } from '../../support/mesh/scenario.js'
+import { keyOption } from '../../../src/api/protections.js'
 import type { MeshNode } from '../../support/mesh/mesh-node.js'
 
 interface Settings { readonly seed: number, readonly stepSeconds: number, readonly bystanders: number, readonly encryptionKey?: string }
@@ -19,7 +20,7 @@ await playScenario(async ({ seed, stepSeconds, bystanders, encryptionKey }: Sett
     members.push(await mesh.addNode(`member ${i}`, [relay], {}, home))
   }
   await mesh.clock.sleep(MINUTE)
-  const group = await Group.found(mesh, '/raft/orders', members, { encryptionKey })
+  const group = await Group.found(mesh, '/raft/orders', members, { ...keyOption(encryptionKey) })
   await mesh.clock.skip(3 * HOUR, stepSeconds * SECOND)
   const found: string[] = []
   for (const node of [entry, second, first]) found.push(await group.readThrough(node))

@@ -2,6 +2,7 @@
 import { MINUTE, SECOND } from '../../support/mesh/clock.js'
 import { Mesh } from '../../support/mesh/mesh.js'
 import { playScenario } from '../../support/mesh/scenario.js'
+import { keyOption } from '../../../src/api/protections.js'
 import type { RaftService } from '../../../src/node/service/raft-service.js'
 import type { MeshNode } from '../../support/mesh/mesh-node.js'
 
@@ -42,7 +43,7 @@ await playScenario(async ({ others, older, namespaces }: OtherNodesSettings): Pr
     // Each has a key of its own, or none.
     const encryptionKey = i % 2 === 0 ? mesh.raftmesh.generateEncryptionKey() : undefined
     return founders.map(async ({ node }) => {
-      const cluster = await node.join(`/raft/${i}`, { encryptionKey, bootstrap: { mode: 'expect', expect: 3 } })
+      const cluster = await node.join(`/raft/${i}`, { ...keyOption(encryptionKey), bootstrap: { mode: 'expect', expect: 3 } })
       await cluster.ready({ signal: AbortSignal.timeout(10 * MINUTE) })
       return cluster.stats().clusterId
     })

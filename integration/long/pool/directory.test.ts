@@ -6,6 +6,7 @@ import { createNode, ForeignClusterError, MembershipError, NamespaceDeletedError
 import { dropStoredData } from '../../../src/offline/drop-data.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
 import { IS_SPAWNED } from '../../support/node-kind.js'
+import { keyOption } from '../../../src/api/protections.js'
 import type { Pool, PoolOptions, RaftNode } from '../../../src/index.js'
 
 const PATIENT = { timeout: 60_000, interval: 50 }
@@ -92,7 +93,7 @@ describe('the directory of a pool', () => {
     const pool = await open(host, options)
     const admin = await start(undefined, host)
     await host.raft.joined(POOL)?.setRole(admin.peerId, 'admin')
-    await using client = admin.client(POOL, { encryptionKey: options.encryptionKey })
+    await using client = admin.client(POOL, { ...keyOption(options.encryptionKey) })
     for (const handle of [host.raft.joined(POOL), client]) await expect(handle?.destroy()).rejects.toThrow(MembershipError)
     expect(await (await pool.open('anna')).getText('plan')).toBe('pro')
 

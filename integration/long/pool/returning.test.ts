@@ -6,6 +6,7 @@ import { stewardDefaults } from '../../../src/formation/steward.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
+import { keyOption } from '../../../src/api/protections.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
 import type { RaftService } from '../../../src/node/service/raft-service.js'
 import type { PoolNode } from '../../../test/support/pool-nodes.js'
@@ -87,7 +88,7 @@ it.each([['after repairAfter', '1s', false], ['when it is drained', '1h', true]]
 
 it.skipIf(IS_SPAWNED).each([['with', generateEncryptionKey()], ['without', undefined]])(
   'a copy follows a quiet leader that it does not know and whose greeting it has missed, %s a key', async (_, encryptionKey) => {
-    await using nodes = await PoolNodes.start(['a', 'b', 'c'], { encryptionKey, repairAfter: '1h' })
+    await using nodes = await PoolNodes.start(['a', 'b', 'c'], { ...keyOption(encryptionKey), repairAfter: '1h' })
     await moveWithoutA(nodes)
     const leader = ['d', 'e'].map(name => nodes.get(name)).find(node => copyOn(node).isLeader()) as PoolNode
     const returned = await nodes.add('a', {}, async node => {

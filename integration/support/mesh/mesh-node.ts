@@ -1,4 +1,5 @@
 import { rm } from 'node:fs/promises'
+import { inClosedNetwork } from '../closed-network.js'
 import { memoryTransport, PORT } from './memory-transport.js'
 import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
 import type { Raftmesh } from './checkout.js'
@@ -56,7 +57,7 @@ export class MeshNode {
       if (options.dataDir !== undefined) options.listen ??= listenOn(host)
       options.libp2p = { transports: [memoryTransport(host, encrypts)], ...options.libp2p }
     }
-    this.#node = await raftmesh.createNode(options)
+    this.#node = inClosedNetwork(await raftmesh.createNode(options))
     this.stoppedAt = Infinity
     this.id = this.#node.peerId.toString()
     this.address = this.#node.addresses().at(0)?.toString() ?? ''

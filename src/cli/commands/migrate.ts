@@ -8,6 +8,7 @@ import { printLines, table, toJson } from '../output.js'
 import { dataDirOf } from '../data-dir.js'
 import { stopped } from '../shared-options.js'
 import { hideSecrets } from '../../secrets.js'
+import { keyOption } from '../../api/protections.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
 import type { MachineKind, Migrated, MigrationProgress, MigrationReport, NamespaceMigration } from '../../offline/migrate.js'
@@ -24,9 +25,9 @@ async function runMigrate (parsed: Parsed, { signal, output }: RunContext): Prom
   const json = parsed.flag('json')
   const needsKeep = ['report', 'machine'].find(option => parsed.text(option) !== undefined)
   if (keep.length === 0 && needsKeep !== undefined) throw new UsageError(`--${needsKeep} needs --keep with a namespace`, 'migrate')
-  const encryptionKey = await keyRing(parsed)
+  const key = keyOption(await keyRing(parsed))
   if (keep.length === 0 && Object.keys(follow).length === 0) {
-    const report = await migrationReport({ dataDir, encryptionKey, signal })
+    const report = await migrationReport({ dataDir, ...key, signal })
     printLines(output, json ? [toJson(report)] : reportLines(dataDir, report))
     const problems = report.namespaces.flatMap(({ problem }) => problem ?? [])
     // The JSON usually goes into a file, where nobody sees them.
@@ -36,7 +37,7 @@ async function runMigrate (parsed: Parsed, { signal, output }: RunContext): Prom
   const reports = await Promise.all(parsed.list('report').map(readReport))
   const machine = parsed.text('machine') as MachineKind | undefined
   const onProgress = json ? undefined : progressPrinter(output)
-  const migrated = await migrateNode({ dataDir, keep, follow, reports, machine, encryptionKey, signal, onProgress })
+  const migrated = await migrateNode({ dataDir, keep, follow, reports, machine, ...key, signal, onProgress })
   printLines(output, json ? [toJson(migrated)] : resultLines(migrated))
   return 0
 }

@@ -10,6 +10,7 @@ import { printLines, toJson } from '../output.js'
 import { ANSWER_MS, askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout, timeoutUpTo } from '../reach.js'
 import { reach, wholeNode } from '../shared-options.js'
+import { keyOption } from '../../api/protections.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { ReachedNode } from '../reached-node.js'
 import type { WaitOptions } from '../../pool/wait.js'
@@ -90,7 +91,7 @@ async function guestCheck (
   const [name] = parsed.positionals
   const init = { encryptionKey: await keyRing(parsed), timeoutMs: REQUEST_MS, signal: first }
   const guest = await node.guest(init)
-  const pool = await guest.pool(name, { hosts: false, encryptionKey: init.encryptionKey, signal: first })
+  const pool = await guest.pool(name, { hosts: false, ...keyOption(init.encryptionKey), signal: first })
   const { whyNotReadyOn } = await import('../../pool/pool.js')
   return async signal => await whyNotReadyOn(pool, node.peerId.toString(), { signal })
 }

@@ -5,6 +5,7 @@ import { keyRing } from '../key-file.js'
 import { printLines, toJson, warningLine } from '../output.js'
 import { stopped } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
+import { keyOption } from '../../api/protections.js'
 import type { Restored } from '../../offline/restore.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 
@@ -19,7 +20,7 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
   checkNamespace(namespace)
   const { restoreGroup } = await import('../../offline/restore.js')
   const { closing } = await import('../../backup/store/verify.js')
-  const options = { dataDir, namespace, encryptionKey: await keyRing(parsed), signal }
+  const options = { dataDir, namespace, ...keyOption(await keyRing(parsed)), signal }
   const restore: Restore = async source => await closing(source, async pieces => await restoreGroup(pieces, options))
   const { clusterId, header } = file === undefined
     ? await restoreStored(parsed.text('source') ?? namespace, restore, parsed, context)

@@ -1,5 +1,6 @@
 import { checkNamespace } from '../../api/validate.js'
 import { UsageError } from '../usage-error.js'
+import { keyOption } from '../../api/protections.js'
 import type { JoinOptions, PoolOptions } from '../../api/api.js'
 import type { OptionSpec, Parsed } from '../command.js'
 
@@ -47,7 +48,7 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
     zone: parsed.text('zone'),
     replicas: parsed.number('replicas'),
     repairAfter: parsed.number('repair-after'),
-    encryptionKey,
+    ...keyOption(encryptionKey),
     backups,
     directory: { bootstrap, admission, preset, timeouts, clusterId: parsed.text('pool-cluster') },
     namespaces: { preset, timeouts, snapshots }

@@ -20,6 +20,8 @@ import { watchLeaderless } from '../leaderless.js'
 import { systemClock } from '../../base/async/clock.js'
 import { fitAdvice } from '../../api/advice.js'
 import { hideSecretsInLog } from '../../secrets.js'
+import { checkLocalOnly, furtherReach } from '../../net/local-only.js'
+import { keyOption } from '../../api/protections.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
@@ -43,11 +45,11 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   if (unknown !== undefined) {
     throw new UsageError(`--optional ${unknown} names nothing that this node opens: add --namespace ${unknown}`, 'start')
   }
-  const options = { ...joinOptions(parsed), backups: backupOptionsOf(parsed), encryptionKey: await keyRing(parsed) }
+  const options = { ...joinOptions(parsed), backups: backupOptionsOf(parsed), ...keyOption(await keyRing(parsed)) }
   const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
   // Check all options before the node starts.
   for (const namespace of namespaces) checkNamespace(namespace)
-  await namingFlags(() => resolveJoinOptions(options))
+  const { isLocalOnly } = await namingFlags(() => resolveJoinOptions(options))
   const poolOptions = await namingFlags(async () => await poolOptionsOf(parsed, options))
   const relay = relayOptionsOf(parsed, options.encryptionKey)
   const http = await httpServerOptions(parsed, namespaces)
@@ -60,7 +62,16 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const announce = parsed.list('announce')
   const { parseBootstrap } = await import('../../net/bootstrap/bootstrap-dialer.js')
   const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
-  await checkListen(bootstrap, listen)
+  const mdns = parsed.flag('mdns')
+  await checkListen(bootstrap, listen, mdns)
+  const hosted = namespaces.at(0) ?? poolName
+  if (isLocalOnly === true && hosted !== undefined) {
+    // `join` checks this too, but only when the data directory is open.
+    const { checkAddress } = await import('../../api/address.js')
+    const parse = (flag: string): Multiaddr[] => parsed.list(flag).map(address => checkAddress(address, flag))
+    checkLocalOnly(hosted, furtherReach({ listen: parse('listen'), announce: parse('announce'), bootstrap, mdns }))
+  }
+  const operatorToken = await readToken(parsed)
   for (const message of await listenWarnings(listen)) output.err(warningLine(message, parsed.flag('json')))
   const names = await import('../../net/peers/describe-node.js')
   const { createNode } = await import('../../create-node.js')
@@ -71,10 +82,10 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     name: parsed.text('name'),
     bootstrap,
     limits: connections === undefined ? undefined : { connections },
-    mdns: parsed.flag('mdns'),
+    mdns,
     relay,
     signal,
-    operatorToken: await readToken(parsed),
+    ...(operatorToken === undefined ? {} : { operatorToken }),
     listen: listen.length > 0 ? listen : undefined,
     announce: announce.length > 0 ? announce : undefined
   })
@@ -161,7 +172,11 @@ function sizeOf (parsed: Parsed, option: string): number | undefined {
 }
 
 /** createNode checks this too, but names its own options. */
-async function checkListen (join: readonly Multiaddr[], listen: readonly string[]): Promise<void> {
+async function checkListen (join: readonly Multiaddr[], listen: readonly string[], mdns: boolean): Promise<void> {
+  if (mdns && listen.length === 0) {
+    throw new UsageError('--mdns finds nodes on other machines, which cannot reach this one, ' +
+      'because it listens only on loopback: add --listen, such as --listen /ip4/0.0.0.0/tcp/4001', 'start')
+  }
   const { isLoopback } = await import('../../net/peers/addresses.js')
   const elsewhere = listen.length > 0 ? undefined : join.find(address => !isLoopback(address))
   if (elsewhere === undefined) return
@@ -345,7 +360,10 @@ const startOptions = withEnvironment({
     help: 'remove a member when it has been unreachable for this long (default 86400000)'
   },
   'max-connections': { type: 'string', value: 'N', help: 'number of connections at which only members are accepted (default 4096)' },
-  admission: { type: 'string', value: 'HOW', help: 'who may join: open, key or allow-list (default: key with --key-file, otherwise open)' },
+  admission: {
+    type: 'string', value: 'HOW',
+    help: 'who may join: open, key or allow-list (default: key with --key-file, otherwise only this machine)'
+  },
   'snapshot-interval': { type: 'string', value: 'MS', help: 'time between two checks whether a snapshot is due (default 120000)' },
   'snapshot-threshold': { type: 'string', value: 'N', help: 'new log entries that make a snapshot worthwhile (default 8192)' },
   'snapshot-trailing': { type: 'string', value: 'N', help: 'log entries to keep behind a snapshot (default 10240)' },
@@ -358,7 +376,7 @@ const startOptions = withEnvironment({
     help: 'file with a secret of at least 32 characters, with which others may change the members of this node from elsewhere'
   },
   ...httpOptions,
-  mdns: { type: 'boolean', help: 'also find other nodes on the local network' },
+  mdns: { type: 'boolean', help: 'also find other nodes on the local network (needs --listen)' },
   json: { type: 'boolean', help: 'print events as JSON lines' }
 })
 

@@ -1,8 +1,11 @@
 import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isLinkLocal, isPrivate } from '@libp2p/utils'
+import { isCircuit, isLoopback } from '../../libp2p/this-machine.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+
+export { isCircuit, isLoopback }
 
 /** Parses a peer id from another peer. Returns undefined if it is not valid, so that the rest of the message can still be used. */
 export function peerIdOrNone (name: string): PeerId | undefined {
@@ -33,22 +36,6 @@ export function parseAddresses (addresses: readonly string[]): Multiaddr[] {
     }
   })
 }
-
-/** Returns whether only programs on this machine can use an address. */
-export function isLoopback (address: Multiaddr): boolean {
-  const [host] = address.getComponents()
-  const value = host?.value ?? ''
-  switch (host?.name) {
-    case 'ip4': return value.startsWith('127.')
-    case 'ip6': return value === '::1'
-    case 'dns': case 'dns4': case 'dns6': return value === 'localhost' || value.endsWith('.localhost')
-    case 'unix': case 'memory': return true
-    default: return false
-  }
-}
-
-/** Returns whether an address leads through a relay. */
-export function isCircuit (address: Multiaddr): boolean { return address.getComponents().some(({ name }) => name === 'p2p-circuit') }
 
 /** Returns whether an address at a relay lacks the peer behind it. Its last peer id is then that of the relay. */
 export function endsAtRelay (address: Multiaddr): boolean { return address.getComponents().at(-1)?.name === 'p2p-circuit' }

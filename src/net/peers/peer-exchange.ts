@@ -51,6 +51,10 @@ export const MAX_PEERS_EXCHANGED = 256
 export interface Presence {
   readonly namespace: string
   readonly keys: KeyRing | undefined
+  /** Whether the namespace serves only this machine. Peers elsewhere do not hear of it, and their reports do not count. */
+  readonly isLocalOnly?: boolean
+  /** Called if a peer elsewhere hosts a namespace that serves only this machine. */
+  readonly onHostElsewhere?: (peer: string) => void
   /** Returns the cluster id of this node's group. Undefined while it has none. */
   readonly clusterId: () => Uint8Array | undefined
   /** Whether the namespace is optional and may be founded. Its group may then consist of new nodes alone. */
@@ -90,6 +94,8 @@ export interface PeerExchangeInit {
   /** Undefined on a node without a data directory. */
   readonly store: OrderedStore | undefined
   readonly log: Log
+  /** Returns whether a peer is connected, but only from another machine or through a relay. */
+  readonly isElsewhere?: ((peer: string) => boolean) | undefined
 }
 
 /**
@@ -241,6 +247,11 @@ export class PeerExchange {
     return contact !== undefined && this.#isConnected(contact)
   }
 
+  /** Returns whether a namespace serves only this machine, and the peer is elsewhere. */
+  excludes (peer: string, { isLocalOnly }: Pick<Presence, 'isLocalOnly'>): boolean {
+    return isLocalOnly === true && this.init.isElsewhere?.(peer) === true
+  }
+
   /** Returns whether a peer hosts or looks for a namespace of this node, in whichever group. */
   sharesNamespace (peer: string): boolean { return this.#table.hasReported(peer, this.#stands) }
 
@@ -263,7 +274,7 @@ export class PeerExchange {
 
   /** Tells a peer about a namespace, and asks it who else is there. Dials the peer if there is no connection. */
   tell (peer: string, presence: Presence): void {
-    if (peer === this.init.components.peerId.toString() || this.#stopping.signal.aborted) return
+    if (peer === this.init.components.peerId.toString() || this.#stopping.signal.aborted || this.excludes(peer, presence)) return
     const contact = this.#contactOf(peer)
     contact.untold.add(presence)
     if (contact.isRunning) return
@@ -295,6 +306,7 @@ export class PeerExchange {
 
   /** See `FormationPorts.askTogether`. A peer that must be dialled first is asked alone, because the dial decides whether it is gone. */
   askTogether (peer: string, presence: Presence, options: QuestionOptions): Promise<Absence | undefined> | undefined {
+    if (this.excludes(peer, presence)) return Promise.resolve({ dormant: false, peers: [] })
     const mayHost = this.#presences.get(presence)?.some(key => this.#table.reportOf(key, peer) !== undefined) !== false
     if (mayHost || !this.isConnected(peer) || this.#contacts.get(peer)?.isOlder === true || this.#stopping.signal.aborted) return undefined
     return this.#questions.ask(peer, presence, options)
@@ -305,6 +317,7 @@ export class PeerExchange {
    * key, it returns only nodes whose report proves that they hold it. The peer itself needs no key.
    */
   async witness (peer: string, presence: Presence, options: SendOptions): Promise<WitnessedPeer[]> {
+    if (this.excludes(peer, presence)) return []
     const stands = standsOf(presence)
     const met = await this.#ask(peer, { ...await this.#meetAt(stands), witness: true }, '', options)
     const present = (met?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED).flatMap(info => {
@@ -320,6 +333,7 @@ export class PeerExchange {
 
   /** Asks a peer whether its disk has a group of a namespace, whether it runs that group or not. */
   async isStoredAt (peer: string, presence: Presence, options: SendOptions): Promise<boolean> {
+    if (this.excludes(peer, presence)) return false
     const [{ namespace, keys }, stands] = [presence, standsOf(presence)]
     const met = await this.#ask(peer, await this.#meetAt(stands), keys === undefined ? namespace : '', options)
     return met?.dormant === true || stands.some(({ key }, i) => {
@@ -338,6 +352,11 @@ export class PeerExchange {
     const infos = meet.places.map((digest, i): DigestInfo => {
       if (digest.length !== DIGEST_BYTES) return { peers: [] }
       const key = rendezvousKeyOf(digest)
+      const presence = this.#stands.get(key)?.presence
+      if (presence !== undefined && this.excludes(from, presence)) {
+        if (meet.reports.at(i) !== undefined) presence.onHostElsewhere?.(from)
+        return { peers: [] }
+      }
       const report = meet.reports.at(i)?.subarray(0, MAX_REPORT_BYTES)
       const others = this.#table.enter(key, from, visit, report)
       if (report !== undefined) this.#checks.renewed(from, key)
@@ -513,7 +532,7 @@ export class PeerExchange {
   /** Passes a response on to the namespaces. Returns the peers of `met`, as `#learn` does. */
   async #takeIn (peer: string, stands: readonly Stand[], met: Met): Promise<Array<Named | undefined>> {
     const infos = met.places.slice(0, stands.length)
-    const isHere = (i: number): boolean => this.#presences.has(stands[i].presence)
+    const isHere = (i: number): boolean => this.#presences.has(stands[i].presence) && !this.excludes(peer, stands[i].presence)
     // Before anything asynchronous, so that a newer report of the peer is not processed first.
     for (const [i, { report }] of infos.entries()) if (isHere(i)) this.#heard(stands[i], peer, report)
     const named = await this.#learn(met.peers)

@@ -33,6 +33,7 @@ import { readRecoveryMark } from '../restore/recovery-mark.js'
 import { Repair } from './damage/repair.js'
 import { Salvage } from './requests/salvage.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
+import { refuseWeakFounding } from './membership/weak-key.js'
 import { splitWarning } from './membership/split-warning.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { LocalKv } from '../../kv-service/local/local-kv.js'
@@ -354,7 +355,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     if (forming === undefined) return
     // A close ends the formation, which may still wait for its slot. If peers refuse this node later, the handle fails instead.
     const greeted = Promise.race([this.formation.greeted, forming])
-    await bounded(greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
+    await Promise.all([
+      bounded(greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal }),
+      refuseWeakFounding(this, forming, options.signal)
+    ])
   }
 
   /** Loads the storage, and the group if this node has one. */

@@ -140,7 +140,7 @@ export class OpenGroup {
     host.isMachineUsed = true
     const clusterId = storage.identity?.clusterId as Uint8Array
     // Before the group is open, so that no unsealed frame of a peer reaches the engine.
-    node.keyRings?.open(clusterId, { namespace, keys })
+    node.keyRings?.open(clusterId, { namespace, keys, isLocalOnly: host.options.isLocalOnly })
     try {
       open = new OpenGroup(host, await (node.engine as Engine).openGroup({
         namespace, storage, machine, timings, snapshots, leaseReads,

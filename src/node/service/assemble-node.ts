@@ -79,6 +79,8 @@ export interface NodeNetwork extends Pick<NodeContext, 'port' | 'addresses' | 'k
   Required<Pick<NodeHealthInit, 'relayTo' | 'ownRelays'>> {
   readonly links: Engine['network']
   readonly routing: Routing
+  /** See `PeerExchangeInit.isElsewhere`. */
+  readonly isElsewhere?: (peer: string) => boolean
   /** Accepts links and requests from now on. */
   listen: () => Promise<void>
   closeRequests: () => Promise<void>
@@ -142,7 +144,7 @@ export class AssembledNode {
     })
     const health = stops.of(engine && this.#makeHealth(engine, names))
     stops.of(names)
-    const exchange = stops.of(new PeerExchange({ components, addresses, port, clock, store, log }))
+    const exchange = stops.of(new PeerExchange({ components, addresses, port, clock, store, log, isElsewhere: network.isElsewhere }))
     const silences = stops.of(new Silences({ components, entryPoints: init.entryPoints, dialer, port, clock, log }))
     const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, scheduler, deadlines, random, log }))
     const active = stops.of(new ActiveNamespaces({ store, clock, share: scheduler.upkeep('active'), log }))

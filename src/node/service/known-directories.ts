@@ -10,14 +10,14 @@ const MAX_ASKED = 32
 type Node = Pick<NodeContext, 'components' | 'deletions' | 'entryPoints' | 'exchange' | 'random'>
 
 /** Returns the port through which a pool exchanges the id of its directory with peers. */
-export function knownDirectories (node: Node, pool: string): KnownDirectories {
+export function knownDirectories (node: Node, pool: string, isLocalOnly = (): boolean => false): KnownDirectories {
   const { components, deletions, entryPoints, exchange: { known }, random } = node
   return {
     tell: (keys, id) => { known.tell({ namespace: pool, keys }, id) },
     keep: async () => { await known.keep(pool) },
     ask: async (keys, heard, { signal }) => {
       const connected = new Map(components.connectionManager.getConnections().map(({ remotePeer }) => [remotePeer.toString(), remotePeer]))
-      const peers = [...connected.values()]
+      const peers = [...connected.values()].filter(peer => !node.exchange.excludes(peer.toString(), { isLocalOnly: isLocalOnly() }))
       while (peers.length > MAX_ASKED) peers.splice(Math.floor(random() * peers.length), 1)
       await new Promise<void>((resolve, reject) => {
         Promise.all(peers.map(async peer => {

@@ -18,6 +18,7 @@ import { DhtRouting } from '../../net/dht/dht-routing.js'
 import { IdleConnections } from '../../net/idle-connections.js'
 import { CommandStreams } from '../../net/command-port.js'
 import { redialsOf } from '../../net/libp2p-redials.js'
+import { isRemote } from '../../libp2p/this-machine.js'
 import type { ConnectionRecord } from '../../net/peers/connection-record.js'
 import type { Redials } from '../../net/redials.js'
 import type { NodeNetwork } from './assemble-node.js'
@@ -89,7 +90,7 @@ export class Libp2pNetwork implements NodeNetwork {
     const requests = {
       clock, scheduler, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes
     }
-    const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
+    const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs, isLocalOnly: keys.isLocalOnly })
     const self = { peer: peerId.toString() }
     const redials = this.#redials = redialsOf({ dialer, connectionManager: components.connectionManager, streams: connections, clock, log })
     const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, {
@@ -154,6 +155,11 @@ export class Libp2pNetwork implements NodeNetwork {
 
   readonly relayTo = (peer: string): string | undefined => {
     return carryingRelay(this.init.components.connectionManager.getConnections(peerIdOf(peer)))
+  }
+
+  readonly isElsewhere = (peer: string): boolean => {
+    const connections = this.init.components.connectionManager.getConnections(peerIdOf(peer))
+    return connections.length > 0 && connections.every(isRemote)
   }
 
   readonly ownRelays = (): readonly string[] => this.init.reservedRelays() ?? relaysOf(this.init.components.addressManager.getAddresses())

@@ -47,7 +47,8 @@ import { whyNotReady } from './node-readiness.js'
 import { objectionsToStop } from './safe-to-stop.js'
 import { probeVoters } from './silent-voters.js'
 import { findSkipped } from './optional-groups.js'
-import { OpenWarning } from './open-warning.js'
+import { parseAddresses } from '../../net/peers/addresses.js'
+import { checkLocalOnly, furtherReach } from '../../net/local-only.js'
 import { isInApplication } from '../health/lateness.js'
 import { ReadinessRecord } from './readiness-record.js'
 import { NamespaceHost } from '../member/namespace-host.js'
@@ -79,7 +80,7 @@ import type { Libp2pNetworkInit } from './libp2p-network.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Deletions, NodeStore } from '../../storage/index.js'
 import type { NamespaceKeys } from '../../wire/index.js'
-import type { Multiaddr } from '@multiformats/multiaddr'
+import type { Reach } from '../../net/local-only.js'
 import type { Logger, PeerId, Startable } from '@libp2p/interface'
 
 /** Time for which the next owner of the data directory waits for the stop of this node, after its grace time, in ms. */
@@ -133,9 +134,10 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   #rescue: Promise<RescueSocket | undefined> | undefined
   #work = new RunningWork()
   #drained: Promise<Drained> | undefined
-  /** The addresses in the node's options. Parsing them for each of a thousand joins would block the event loop for longer. */
-  #listening: readonly Multiaddr[] | undefined
-  readonly #openWarning = new OpenWarning()
+  /** How the node's options reach beyond its machine. Parsing them for each of a thousand joins would block the event loop for longer. */
+  #reach: { readonly further: string | undefined } | undefined
+  /** The pools that serve only this machine. */
+  readonly #localPools = new Set<string>()
   /** False for a node without a data directory, and for a relay whose directory had no group at its start. */
   opensGroups = false
   readonly readiness = new ReadinessRecord(systemClock, message => { this.components.logger.warn(message, 'readiness') })
@@ -150,10 +152,11 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
 
   readonly #onConnection = (): void => { this.running?.node.health?.onConnection() }
 
-  /** `isUnlisted`: the node's options give it no way to find other nodes or to be found. */
+  /** `isUnlisted`: the node's options give it no way to find other nodes or to be found. `finds`: its ways to find them. */
   constructor (
     private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean,
-    private readonly relays?: Relays, private readonly ownDht?: OwnDht, private readonly bootstrap?: NodeContext['bootstrap']
+    private readonly relays?: Relays, private readonly ownDht?: OwnDht, private readonly bootstrap?: NodeContext['bootstrap'],
+    private readonly finds?: Pick<Reach, 'bootstrap' | 'mdns'>
   ) {
     super(components.logger.forComponent('raft'))
     this.#init = resolveInit(init)
@@ -249,7 +252,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       // Requests that this node passes on are sealed with the key of their pool.
       ringOf: namespace => hostedKeys(namespace) ?? poolOf(namespace)?.keys,
       hosts: namespace => this.#hosts.has(namespace),
-      isBlank: namespace => this.#hosts.get(namespace)?.isBlank === true
+      isBlank: namespace => this.#hosts.get(namespace)?.isBlank === true,
+      isLocalOnly: namespace => this.isLocalOnly(namespace)
     }
     const isOperator = (token: string): boolean => isSecret(token, init.operatorToken)
     const passage = new PoolPassage({ self: components.peerId.toString(), isOperator, poolOf })
@@ -380,6 +384,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: ' +
         `give raft() or createNode() one, or use client('${namespace}')`)
     }
+    if (resolved.isLocalOnly === true) checkLocalOnly(namespace, this.#furtherReach)
     if (resolved.backups !== undefined) checkBackupTarget(resolved.backups, store.dataDir)
     if (this.#hosts.has(namespace)) {
       throw new InvalidArgumentError(`This node hosts ${namespace} already: ` +
@@ -402,7 +407,6 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     this.#refused.forget(namespace)
     this.relays?.onKeys()
     this.#deleted.delete(namespace)
-    this.#openWarning.check(namespace, resolved, this.#listening ??= this.components.addressManager.getListenAddrs())
     node.engine?.noteCall()
     try {
       await host.open({ signal: options?.signal })
@@ -423,6 +427,31 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     if (endsReadiness) this.readiness.warnOfJoin(namespace)
     host.formation.openEvents()
     return host.cluster
+  }
+
+  get #furtherReach (): string | undefined {
+    const { addressManager } = this.components
+    this.#reach ??= {
+      further: furtherReach({
+        listen: addressManager.getListenAddrs(),
+        announce: addressManager.getAnnounceAddrs(),
+        ...this.finds ?? { bootstrap: parseAddresses(this.#init.entryPoints?.().map(({ address }) => address) ?? []) }
+      })
+    }
+    return this.#reach.further
+  }
+
+  /** Returns whether a namespace or a pool serves only this machine. */
+  isLocalOnly (name: string): boolean {
+    return this.#hosts.get(name)?.options.isLocalOnly ?? (this.#localPools.has(name) && this.pools.manages(name))
+  }
+
+  /** See `PoolPorts.setLocalOnly`. */
+  setPoolLocalOnly (pool: string, isLocalOnly: boolean): void {
+    if (isLocalOnly) {
+      checkLocalOnly(pool, this.#furtherReach, 'directory.admission')
+      this.#localPools.add(pool)
+    } else this.#localPools.delete(pool)
   }
 
   #resolveJoin (namespace: string, options: JoinOptions | undefined): ReturnType<typeof resolveJoinOptions> {

@@ -4,6 +4,7 @@ import { checkClusterId, resolveKeyRing } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { checkReport } from './report.js'
 import { dataPath } from '../../storage/directory/data-path.js'
+import { checkProtections } from '../../api/protections.js'
 import type { MigrationReport } from './report.js'
 import type { Advance, MachineKind, MigrationProgress } from './types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -61,6 +62,7 @@ export function resolveMigrateOptions (options: MigrateOptions): Request {
 }
 
 function resolve (options: Partial<MigrateOptions> = {}): Request {
+  checkProtections(options)
   const { dataDir, keep = [], reports = [], follow = {}, machine, onProgress, signal = new AbortController().signal } = options
   const wrong = (name: string, expected: string, value: unknown): Error =>
     new InvalidArgumentError(`${name} must be ${expected}, got ${describe(value)}`)

@@ -9,6 +9,7 @@ import { firstKey } from '../delete-range.js'
 import { decodeEpochs, Epoch, isTagged, SALT_BYTES, taggedEpochs } from './epochs.js'
 import { reseal } from './reseal.js'
 import { decodeSealed, epochOf, isSealed } from './sealed-record.js'
+import { isWeak, weakKeyError } from '../../crypto/key-ring.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { EpochRecord } from './epochs.js'
 import type { ResealPace } from './reseal.js'
@@ -75,6 +76,9 @@ export class SealedVault implements Vault {
     const stored = await recordOf(store, namespace, keys)
     // Data without a record of epochs was written before encryption was turned on.
     const found = stored !== undefined ? openEpochs(init, stored) : { epochs: [], plain: await firstKey(store, keys.all) !== undefined }
+    const { current } = init.ring
+    const isChange = stored === undefined ? found.plain : !found.epochs.some(({ keyId }) => keyId === current.id)
+    if (isChange && isWeak(current)) throw weakKeyError(current, `change the key of ${namespace}`)
     const vault = new SealedVault(init, found.epochs, found.plain)
     await vault.#begin()
     if (found.plain) init.log('%s: the data on this node is not encrypted yet, and is being encrypted in the background', namespace)

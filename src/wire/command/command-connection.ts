@@ -33,6 +33,8 @@ export interface CommandConnectionInit {
   readonly salt: Uint8Array
   /** Called when responses were dropped. `reason` is short, to group log lines. */
   readonly onDropped?: (reason: string, text: string) => void
+  /** Returns an error if requests for a namespace must not use this stream. */
+  readonly refuse?: ((namespace: string) => Error | undefined) | undefined
   /** Without it, all requests use this stream. */
   readonly openBypass?: OpenBypass | undefined
   /** Called when the peer's hello shows that it has accepted the stream. */
@@ -143,6 +145,8 @@ export class CommandConnection implements AsyncDisposable {
    *   peer may have received the request.
    */
   request (body: RequestBody, limits: RequestLimits = {}): Promise<Response> {
+    const refused = this.init.refuse?.(body.namespace)
+    if (refused !== undefined) return Promise.reject(refused)
     const bypass = this.#bypass
     const bypasses = bypass !== undefined && mayBypass(body) && this.open && (bypass.isOpen || this.#framed.isBackedUp)
     return bypasses ? bypass.request(body, limits) : this.#request(body, limits)

@@ -4,13 +4,14 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { systemClock } from '../../base/async/clock.js'
 import { defer } from '../../base/async/deferred.js'
 import { LinkedSignal } from '../../base/async/signals.js'
-import { ClosedError, asError } from '../../errors.js'
+import { ClosedError, UnknownNamespaceError, asError } from '../../errors.js'
 import { CommandConnection } from './command-connection.js'
 import { COMMAND_PROTOCOL } from '../protocol-names.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { LogLimit } from '../stream/log-limit.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
-import { UnreachableError } from '../stream/errors.js'
+import { isRemote } from '../../libp2p/this-machine.js'
+import { servesOnlyItsMachine, UnreachableError } from '../stream/errors.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Scheduler } from '../../base/async/scheduler.js'
 import type { ComponentLogger, Connection, Logger, PeerId, Stream } from '@libp2p/interface'
@@ -35,6 +36,8 @@ export interface CommandOptions {
   dialTimeoutMs?: number
   /** Also use relayed connections, which are limited in time and bytes. Default false. */
   runOnLimitedConnection?: boolean
+  /** Returns whether a namespace serves only this machine. Its requests are not sent to other ones. Default: none does. */
+  isLocalOnly?: ((namespace: string) => boolean) | undefined
   /** Generates the salts of streams. Default: `randomBytes` of node:crypto. */
   randomBytes?: (length: number) => Uint8Array
 }
@@ -121,6 +124,7 @@ export class CommandConnections implements AsyncDisposable {
       const { connectionManager } = this.components
       const stream = await connectionManager.openStream(peerIdFromString(peer), COMMAND_PROTOCOL, this.#streamOptions(limit))
       const connection: CommandConnection = this.#createConnection(stream, peer, {
+        refuse: this.#refusalsOn(peer, stream),
         openBypass: async () => await this.#openBypass(peer, stream),
         onClose: () => {
           this.#leaving.delete(connection)
@@ -140,9 +144,23 @@ export class CommandConnections implements AsyncDisposable {
     }
   }
 
+  /** For a namespace that serves only this machine, a peer elsewhere counts as one that does not host it. */
+  #refusalsOn (peer: string, stream: Stream): CommandConnectionInit['refuse'] {
+    const { isLocalOnly } = this.options
+    if (isLocalOnly === undefined) return undefined
+    const via = this.#connectionOf(peer, stream)
+    if (via !== undefined && !isRemote(via)) return undefined
+    const self = this.components.peerId.toString()
+    return namespace => isLocalOnly(namespace) ? new UnknownNamespaceError(servesOnlyItsMachine(self, namespace)) : undefined
+  }
+
+  #connectionOf (peer: string, stream: Stream): Connection | undefined {
+    return this.components.connectionManager.getConnections?.(peerIdFromString(peer)).find(({ streams }) => streams.includes(stream))
+  }
+
   /** Opens a stream on the libp2p connection of `first`, so that both end together. */
   async #openBypass (peer: string, first: Stream): Promise<CommandConnection> {
-    const via = this.components.connectionManager.getConnections?.(peerIdFromString(peer)).find(({ streams }) => streams.includes(first))
+    const via = this.#connectionOf(peer, first)
     if (via === undefined) throw new ClosedError(`the connection to ${peer} was lost`)
     using limit = this.#openingLimit()
     const stream = await via.newStream(COMMAND_PROTOCOL, this.#streamOptions(limit))
@@ -173,7 +191,7 @@ export class CommandConnections implements AsyncDisposable {
   }
 
   #createConnection (
-    stream: Stream, peer: string, hooks: Pick<CommandConnectionInit, 'openBypass' | 'onAccepted' | 'onClose'>
+    stream: Stream, peer: string, hooks: Pick<CommandConnectionInit, 'openBypass' | 'refuse' | 'onAccepted' | 'onClose'>
   ): CommandConnection {
     return new CommandConnection(stream, peer, {
       maxFrameBytes: this.options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,

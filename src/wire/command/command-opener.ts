@@ -1,5 +1,6 @@
 import { EncryptionKeyError, MalformedFrameError, UnknownNamespaceError } from '../../errors.js'
 import { keyName } from '../stream/stream-seal.js'
+import { servesOnlyItsMachine } from '../stream/errors.js'
 import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
 import type { CommandSeal } from './command-seal.js'
 import type { CommandFrame, SealedCommands } from './pb/command.js'
@@ -11,6 +12,8 @@ export interface NamespaceKeys {
   hosts: (namespace: string) => boolean
   /** Returns whether this node hosts the namespace, and has no group, promise or data of it. */
   isBlank?: (namespace: string) => boolean
+  /** Returns whether the namespace or pool serves only this machine. */
+  isLocalOnly?: (namespace: string) => boolean
 }
 
 /** How a request was sealed. Its response is sealed in the same way. */
@@ -23,7 +26,7 @@ export interface Envelope { readonly namespace: string, readonly ring: KeyRing, 
 export function responseKey ({ ring, keyId }: Envelope): EncryptionKey { return ring.get(keyId) ?? ring.current }
 
 /** Why requests were refused that were not sealed with a key that this node uses. */
-export interface SealRejection { readonly reason: 'in clear' | 'no key' | 'other key', readonly error: EncryptionKeyError }
+export interface SealRejection { readonly reason: 'in clear' | 'no key' | 'other key' | 'remote', readonly error: EncryptionKeyError }
 
 /** Returns the refusal of an unsealed request for a namespace that has a key. `self` is this node's peer id. */
 export function unsealedRequest (self: string, namespace: string, ring: KeyRing): SealRejection {
@@ -33,6 +36,11 @@ export function unsealedRequest (self: string, namespace: string, ring: KeyRing)
       `${namespace} is sealed with key ${ring.current.id} on peer ${self}, but the request was not sealed: ` +
       'give join() or client() the namespace\'s encryptionKey')
   }
+}
+
+/** Returns the refusal of a request from another machine for a namespace that serves only this one. */
+export function remoteRequest (self: string, namespace: string): SealRejection {
+  return { reason: 'remote', error: new EncryptionKeyError(servesOnlyItsMachine(self, namespace)) }
 }
 
 const MAX_NAMESPACE = 255

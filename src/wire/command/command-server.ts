@@ -9,6 +9,7 @@ import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { LogLimit } from '../stream/log-limit.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { unhandle } from '../stream/unhandle.js'
+import { isRemote } from '../../libp2p/this-machine.js'
 import type { NamespaceService } from '../advertised-namespaces.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { NamespaceKeys } from './command-opener.js'
@@ -21,7 +22,7 @@ import type { Registrar } from '@libp2p/interface-internal'
 /** Handles a request and returns the response without its id. If it throws, the peer gets the error. */
 export type CommandHandler = (request: Request, context: RequestContext) => Promise<Omit<Response, 'id'>>
 
-export interface CommandServerOptions extends Omit<CommandOptions, 'dialTimeoutMs'> {
+export interface CommandServerOptions extends Omit<CommandOptions, 'dialTimeoutMs' | 'isLocalOnly'> {
   /** Maximum number of command streams that one peer may have open to this node. Default 16. */
   maxStreams?: number
   /** Encryption keys of the namespaces on this node. Default: no namespace has one. */
@@ -147,6 +148,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
       self: this.components.peerId.toString(),
       salt: (this.options.randomBytes ?? randomBytes)(SALT_BYTES),
       keys: this.options.keys ?? noKeys,
+      isRemote: isRemote(connection),
       namespace,
       onSealRejected: ({ reason, error }) => {
         this.#counters.sealRefused++

@@ -4,7 +4,7 @@ import { SharedLimit } from '../../base/load/shared-limit.js'
 import {
   BusyError, ClosedError, MalformedFrameError, ProtocolVersionError, RaftMeshError, TooLargeError, UnknownOutcomeError, asError
 } from '../../errors.js'
-import { responseKey, unsealedRequest, openCommands } from './command-opener.js'
+import { remoteRequest, responseKey, unsealedRequest, openCommands } from './command-opener.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import {
   COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, failureOf, isRenewal, requestBytes,
@@ -50,6 +50,8 @@ export interface CommandStreamInit {
   /** A new random salt for this stream. The keys for sealed requests and responses are derived from it. */
   readonly salt: Uint8Array
   readonly keys: NamespaceKeys
+  /** Whether the stream may come from another machine. */
+  readonly isRemote?: boolean
   /** The namespace of the stream's protocol, if the protocol serves only one. */
   readonly namespace?: string
   /** Called when requests were refused because they were not sealed with the right key. */
@@ -188,15 +190,22 @@ export class CommandStream {
     })
   }
 
-  /** Refuses an unsealed request if its namespace has a key. Returns whether it did. */
+  /** Refuses an unsealed request if its namespace has a key, or does not serve the sender's machine. Returns whether it did. */
   #refuseUnsealed (request: Request): boolean {
     const namespace = request.namespace === '' ? this.init.namespace ?? '' : request.namespace
     const ring = this.init.keys.ringOf(namespace)
-    if (ring === undefined) return false
-    const wrong = unsealedRequest(this.init.self, namespace, ring)
+    const wrong = ring === undefined ? this.#refusalIfRemote(request, namespace) : unsealedRequest(this.init.self, namespace, ring)
+    if (wrong === undefined) return false
     this.init.onSealRejected(wrong)
     this.#answer(request, { failure: this.#keyFailure(wrong, namespace) }, undefined)
     return true
+  }
+
+  #refusalIfRemote ({ backupPiece, poolQuestion }: Request, namespace: string): SealRejection | undefined {
+    const { isRemote, keys, self } = this.init
+    if (isRemote !== true) return undefined
+    const name = [namespace, backupPiece?.pool, poolQuestion?.pool].find(each => each !== undefined && keys.isLocalOnly?.(each))
+    return name === undefined ? undefined : remoteRequest(self, name)
   }
 
   #keyFailure ({ error }: SealRejection, namespace: string): Failure {

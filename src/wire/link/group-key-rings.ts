@@ -3,7 +3,13 @@ import { InvalidArgumentError } from '../../errors.js'
 import type { KeyRing } from '../../crypto/index.js'
 
 /** A group on this node. Its messages are sealed if it has `keys`. */
-export interface HostedGroup { readonly namespace: string, readonly clusterId: Uint8Array, readonly keys?: KeyRing }
+export interface HostedGroup {
+  readonly namespace: string
+  readonly clusterId: Uint8Array
+  readonly keys?: KeyRing
+  /** Its messages and snapshots use no connection to another machine. */
+  readonly isLocalOnly?: boolean
+}
 export interface SealedGroup extends HostedGroup { readonly keys: KeyRing }
 
 /**
@@ -13,12 +19,14 @@ export interface SealedGroup extends HostedGroup { readonly keys: KeyRing }
 export class GroupKeyRings {
   readonly #groups = new Map<string, HostedGroup>()
   #sealedCount = 0
+  #localCount = 0
 
   /** `clusterId` is kept, and must not be changed. */
-  open (clusterId: Uint8Array, { namespace, keys }: { namespace: string, keys?: KeyRing }): void {
+  open (clusterId: Uint8Array, { namespace, keys, isLocalOnly }: Omit<HostedGroup, 'clusterId'>): void {
     this.checkFree(clusterId, namespace)
     this.close(clusterId)
-    this.#groups.set(nameOf(clusterId), { clusterId, namespace, keys })
+    this.#groups.set(nameOf(clusterId), { clusterId, namespace, keys, isLocalOnly })
+    if (isLocalOnly === true) this.#localCount++
     if (keys !== undefined) this.#sealedCount++
   }
 
@@ -32,10 +40,17 @@ export class GroupKeyRings {
   close (clusterId: Uint8Array): void {
     const name = nameOf(clusterId)
     if (this.#groups.get(name)?.keys !== undefined) this.#sealedCount--
+    if (this.#groups.get(name)?.isLocalOnly === true) this.#localCount--
     this.#groups.delete(name)
   }
 
   hosted (clusterId: Uint8Array): HostedGroup | undefined { return this.#groups.get(nameOf(clusterId)) }
+
+  /** Returns a group that serves only this machine. Undefined for all others. */
+  localOnly (clusterId: Uint8Array): HostedGroup | undefined {
+    const group = this.#localCount === 0 ? undefined : this.hosted(clusterId)
+    return group?.isLocalOnly === true ? group : undefined
+  }
 
   /**
    * Returns a group that has keys. Undefined if it has none, or is not on this node. Called for each batch, so it costs next to nothing on

@@ -8,6 +8,8 @@ import { MAJOR, MINOR, decodeLinkFrame, encodeHello, encodeRefusal, decodeHello 
 import { LinkSeal } from './link-seal.js'
 import { SnapshotChannel } from './snapshot-channel.js'
 import { SnapshotReceiver } from './snapshot-receiver.js'
+import { isRemote } from '../../libp2p/this-machine.js'
+import { servesOnlyItsMachine } from '../stream/errors.js'
 import type { GroupKeyRings } from './group-key-rings.js'
 import type { Link } from './link.js'
 import type { Lane } from './link-frames.js'
@@ -48,6 +50,7 @@ interface Inbound {
   readonly peer: string
   readonly framed: FramedStream
   readonly connection: Connection
+  readonly isRemote: boolean
   /** The namespace of the stream's protocol, if the protocol serves only one. */
   readonly namespace: string | undefined
   /** Set when the stream was refused. Frames that were already on their way are ignored. */
@@ -85,6 +88,7 @@ export class InboundStreams {
     const inbound: Inbound = {
       peer: remote,
       connection,
+      isRemote: isRemote(connection),
       namespace,
       framed: new FramedStream(stream, {
         maxFrameBytes: this.host.maxFrameBytes,
@@ -124,7 +128,20 @@ export class InboundStreams {
     if (inbound.namespace !== undefined && this.#refuseForeign(inbound, inbound.namespace, frame)) return
     if (inbound.lane === undefined) this.#onHello(inbound, frame)
     else if (inbound.receiver !== undefined) this.#onSnapshotFrame(inbound, inbound.receiver, frame)
-    else this.host.onFrame(frame, inbound.peer, inbound.seal)
+    else this.host.onFrame(inbound.isRemote ? this.#withoutLocalOnly(frame, inbound.peer) : frame, inbound.peer, inbound.seal)
+  }
+
+  /** Drops the messages of groups that serve only this machine. The lane stays open, because other groups use it too. */
+  #withoutLocalOnly (frame: LinkFrame, peer: string): LinkFrame {
+    const { counters, groups, self, warn } = this.host
+    const batches = frame.batches.filter(({ clusterId }) => {
+      const group = groups.localOnly(clusterId)
+      if (group === undefined) return true
+      counters.sealRefused++
+      warn(`remote ${peer}`, `dropped messages of ${peer}: ${servesOnlyItsMachine(self, group.namespace)}`)
+      return false
+    })
+    return batches.length === frame.batches.length ? frame : { ...frame, batches }
   }
 
   /**
@@ -142,6 +159,8 @@ export class InboundStreams {
 
   #onSnapshotFrame (inbound: Inbound, receiver: SnapshotReceiver, frame: LinkFrame): void {
     try {
+      const local = inbound.isRemote && frame.offer !== undefined ? this.host.groups.localOnly(frame.offer.clusterId) : undefined
+      if (local !== undefined) throw new EncryptionKeyError(servesOnlyItsMachine(this.host.self, local.namespace))
       receiver.onFrame(inbound.channel?.read(frame) ?? frame)
     } catch (err) {
       if (!(err instanceof EncryptionKeyError || err instanceof UnavailableError)) throw err

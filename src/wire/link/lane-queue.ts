@@ -94,9 +94,12 @@ export class LaneQueue {
   }
 
   /** Drops all messages that must be sealed. Returns their number. */
-  dropSealed (): number {
+  dropSealed (): number { return this.dropIf(({ group }) => group !== undefined) }
+
+  /** Drops the messages that pass the test. Returns their number. */
+  dropIf (test: (message: Pick<Pending, 'clusterId' | 'group'>) => boolean): number {
     const all = this.#drain()
-    for (const p of all) if (p.group === undefined) this.#queue.push(p.clusterId, p, p.bytes)
+    for (const p of all) if (!test(p)) this.#queue.push(p.clusterId, p, p.bytes)
     return all.length - this.#queue.length
   }
 

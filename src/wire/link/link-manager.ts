@@ -19,6 +19,8 @@ import { SALT_BYTES } from '../stream/stream-seal.js'
 import { unhandle } from '../stream/unhandle.js'
 import { usableConnections } from '../stream/dialer.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { isRemote } from '../../libp2p/this-machine.js'
+import { servesOnlyItsMachine } from '../stream/errors.js'
 import type { NamespaceService } from '../advertised-namespaces.js'
 import type { LinkHost } from './link.js'
 import type { LinkComponents, LinkOptions } from './link-options.js'
@@ -206,6 +208,8 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     const peer = peerOf(offer.to)
     const connection = this.#connections(peerIdFromString(peer))[0]
     if (connection === undefined) throw new UnavailableError(`not connected to ${peer}: send the snapshot again when the link is up`)
+    const local = this.keyRings.localOnly(offer.clusterId)
+    if (local !== undefined && isRemote(connection)) throw new UnavailableError(servesOnlyItsMachine(this.#self, local.namespace))
     using linked = new LinkedSignal([options.signal, this.#closing.signal])
     const { signal } = linked
     const stream = await connection.newStream(TRANSPORT_PROTOCOL, { signal, runOnLimitedConnection: this.#host.runOnLimitedConnection })

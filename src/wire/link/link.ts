@@ -2,6 +2,7 @@ import { Backoff } from '../../base/async/backoff.js'
 import { TRANSPORT_PROTOCOL } from '../protocol-names.js'
 import { OutLane } from './out-lane.js'
 import { asError } from '../../errors.js'
+import { servesOnlyItsMachine } from '../stream/errors.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 import type { GroupKeyRings } from './group-key-rings.js'
 import type { Lane } from './link-frames.js'
@@ -122,6 +123,9 @@ export class Link {
       } else if (pushed === 'full') {
         this.host.counters.droppedFull++
         this.host.warn(`full ${this.peer}`, `the ${lane.lane} queue to ${this.peer} is full (${lane.queuedBytes} bytes): dropping messages`)
+      } else if (pushed === 'remote') {
+        const why = servesOnlyItsMachine(this.host.self, this.host.groups.hosted(frame.clusterId)?.namespace ?? '')
+        this.host.warn(`remote ${this.peer}`, `dropped messages to ${this.peer}: ${why}`)
       } else {
         this.host.warn(`unsealable ${this.peer}`,
           `${this.peer} runs a version without encryption: dropping messages of encrypted namespaces, upgrade that node`)

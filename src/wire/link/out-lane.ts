@@ -6,6 +6,7 @@ import { LinkSeal } from './link-seal.js'
 import { PacedSender } from '../stream/paced-sender.js'
 import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
+import { isRemote } from '../../libp2p/this-machine.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { GroupKeyRings } from './group-key-rings.js'
 import type { LinkCounters } from './link-stats.js'
@@ -37,8 +38,11 @@ export interface OutLaneInit {
 /** A peer that has sent no salt after this time runs a version without encryption. */
 const SALT_TIMEOUT_MS = 10_000
 
-/** `full`: dropped because the queue is full. `unsealable`: dropped because the peer does not support encryption. */
-export type PushResult = 'queued' | 'full' | 'unsealable'
+/**
+ * `full`: dropped because the queue is full. `unsealable`: dropped because the peer does not support encryption. `remote`: dropped because
+ * the group serves only this machine.
+ */
+export type PushResult = 'queued' | 'full' | 'unsealable' | 'remote'
 
 /** One outgoing lane of a link: a stream on which only this node sends messages, and the queue of messages for it. */
 export class OutLane {
@@ -46,6 +50,7 @@ export class OutLane {
   readonly #sender: PacedSender
   #framed: FramedStream | undefined
   #via: Connection | undefined
+  #isRemote = false
   #lastSent = 0
   #salt: Uint8Array | undefined
   #seal: LinkSeal | undefined
@@ -86,6 +91,9 @@ export class OutLane {
     })
     this.#framed = framed
     this.#via = connection
+    this.#isRemote = isRemote(connection)
+    const { counters, groups } = this.init
+    if (this.#isRemote) counters.droppedNoLink += this.#queue.dropIf(({ clusterId }) => groups.localOnly(clusterId) !== undefined)
     this.#salt = this.init.salt()
     this.#write(encodeHello(this.lane, MAJOR, MINOR, this.#salt))
     this.flush()
@@ -101,6 +109,10 @@ export class OutLane {
   }
 
   push (clusterId: Uint8Array, from: MemberId, to: MemberId, message: Message, fingerprint?: Fingerprint): PushResult {
+    if (this.#isRemote && this.attached && this.init.groups.localOnly(clusterId) !== undefined) {
+      this.init.counters.droppedNoLink++
+      return 'remote'
+    }
     if (this.#seal === undefined && this.init.groups.sealed(clusterId) !== undefined && this.#peerCannotSeal) {
       this.init.counters.droppedUnsealed += 1 + this.#queue.dropSealed()
       return 'unsealable'

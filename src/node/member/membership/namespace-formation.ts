@@ -4,6 +4,7 @@ import { FormationRecordStore } from './formation-record.js'
 import { warnOfMissedEntries } from './missed-entries.js'
 import { MissingPaths } from './missing-paths.js'
 import { rolloutOf } from './rollout.js'
+import { weakFoundingKey } from './weak-key.js'
 import { encodePolicy, provisionalPolicy, withMachineVersion } from '../../../access/policy.js'
 import { NEAREST } from '../../../net/dht/distance.js'
 import { requireField } from '../../../protocol/requests.js'
@@ -283,7 +284,9 @@ const COMMON = { provisionalPolicy: encodePolicy(provisionalPolicy), withMachine
  * All founders are voters. So a node that wants to be a learner founds nothing, and if many nodes start at the same time, only as many of
  * them found the group as it may have voters. The others join.
  */
-function formationOptions ({ bootstrap, role, maxVoters }: ResolvedJoinOptions): FormationOptions {
-  if (role === 'learner') return { mode: 'join', timeout: bootstrap.timeout, threshold: bootstrap.threshold, ...COMMON }
+function formationOptions (options: ResolvedJoinOptions): FormationOptions {
+  const { bootstrap, role, maxVoters } = options
+  const onlyJoins = role === 'learner' || weakFoundingKey(options) !== undefined
+  if (onlyJoins) return { mode: 'join', timeout: bootstrap.timeout, threshold: bootstrap.threshold, ...COMMON }
   return { ...bootstrap, maxFounders: maxVoters, ...COMMON }
 }

@@ -8,6 +8,7 @@ import { deletedError, hasMarker, mayHideDeletion } from '../../../protocol/dele
 import { allMembers, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
+import { servesOnlyItsMachine } from '../../../wire/stream/errors.js'
 import type { MemberView } from '../member-state.js'
 import type { OtherGroupsPorts } from './other-groups.js'
 import type { ClusterStats } from '../../../api/api.js'
@@ -31,7 +32,7 @@ const MAX_HEAD_START_MS = 3_000
 export interface NamespacePeersInit {
   readonly member: MemberView
   readonly node: NodeContext
-  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'isOptional' | 'keys' | 'useDht'>
+  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'isOptional' | 'keys' | 'useDht' | 'isLocalOnly'>
   /** Called when another group of the same name comes into sight, or is gone. */
   readonly onOtherGroups: () => void
   /** Called when a peer reports that this node's group was deleted. */
@@ -50,6 +51,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   #registration: Registration | undefined
   #stopWatching: (() => void) | undefined
   #isStarted = false
+  #hasMetHostElsewhere: true | undefined
   #isSettled = false
   /** Message of the last peer whose key differs from this node's. It is the most likely reason why there is no group or leader here. */
   keyTrouble: string | undefined
@@ -110,6 +112,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
 
   get namespace (): string { return this.init.member.namespace }
   get keys (): KeyRing | undefined { return this.init.options.keys }
+  get isLocalOnly (): boolean { return this.init.options.isLocalOnly === true }
   get isBeingAdded (): boolean { return this.init.options.isOptional && this.init.options.bootstrap.mode !== 'join' }
   clusterId (): Uint8Array | undefined { return this.init.member.groupId }
   isForming (): boolean { return !this.#isSettled }
@@ -120,6 +123,13 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     this.candidates.add(peer)
     const own = this.clusterId()
     if (own !== undefined && equalBytes(own, clusterId)) this.init.onOwnGroup(peer)
+  }
+
+  onHostElsewhere (peer: string): void {
+    if (this.#hasMetHostElsewhere === true) return
+    this.#hasMetHostElsewhere = true
+    this.init.node.warn(`Peer ${peer} hosts ${this.namespace} too, but this node ignores it: ` +
+      servesOnlyItsMachine(this.init.node.self.toString(), this.namespace), 'split')
   }
 
   /** Another peer or the DHT names this one. The two must hear of each other, or they might found two groups. */

@@ -36,8 +36,8 @@ export class Mistakes {
 
   private async wrongKey ({ count, isMissing, keepsDisks, ms }: Mistake & { what: 'wrong key' }): Promise<void> {
     const { world, world: { people }, fleet } = this
-    const wrong = isMissing && fleet.join.encryptionKey !== undefined ? { encryptionKey: undefined } : OTHER_KEY
-    const join: JoinOptions = { ...fleet.join, ...wrong }
+    const { encryptionKey, ...keyless } = fleet.join
+    const join: JoinOptions = isMissing && encryptionKey !== undefined ? keyless : { ...keyless, ...OTHER_KEY }
     const fresh = this.newcomers(count)
     await fleet.start(fresh, join)
     for (const endsAt = people.now + ms; people.now < endsAt;) {

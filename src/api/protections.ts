@@ -1,0 +1,21 @@
+import { InvalidArgumentError } from '../errors.js'
+
+/** The options whose absence means no encryption, or other rights. */
+const PROTECTIONS = ['encryptionKey', 'accessToken', 'operatorToken']
+
+/**
+ * Refuses a key or a token that is present and undefined, as an unset variable is.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkProtections (options: unknown): void {
+  if (typeof options !== 'object' || options === null) return
+  const unset = PROTECTIONS.find(name => name in options && Reflect.get(options, name) === undefined)
+  if (unset === undefined) return
+  throw new InvalidArgumentError(`${unset} is undefined: check that its variable or setting is set. To use none, leave the option out`)
+}
+
+/** Returns the option `encryptionKey`, or no option if there is no key. */
+export function keyOption<Key> (encryptionKey: Key | undefined): { encryptionKey?: Key } {
+  return encryptionKey === undefined ? {} : { encryptionKey }
+}
