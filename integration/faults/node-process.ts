@@ -67,7 +67,7 @@ const methods: FaultNodeMethods = {
   },
   join: async ({ namespace, options }) => {
     if (node === undefined) throw new Error('The node has not been started')
-    joined = await node.join(namespace, options)
+    joined = await node.join(namespace, { ...options?.encryptionKey === undefined ? { admission: 'open' } : {}, ...options })
     watch(joined)
   },
   freezeDisk: async ({ isFrozen }) => {

@@ -206,7 +206,7 @@ describe('a secret in the wrong place of the command line', () => {
     const [namespace, host] = [`/raft/${hash('sha256', 'a tenant', 'base64url')}`, 'Shop-LoadB-1X7KQ9ZP4TRW2-Vb3nF8sLd0YhJ6uC5aGm.invalid']
     expect([namespace, host].map(hideSecrets).filter(text => text.includes(HIDDEN))).toHaveLength(2)
     said = []
-    await run(['start', '--json', `--namespace=${namespace}`, '--expect=1', `--data=${SECRETS.key}`, '--listen=127.0.0.1:0', `--announce=${host}:4001`])
+    await run(['start', '--json', `--namespace=${namespace}`, '--expect=1', `--data=${SECRETS.key}`, '--listen=127.0.0.1:0', '--admission=open', `--announce=${host}:4001`])
     const events = said.flatMap(text => text.trim().split('\n')).map(line => JSON.parse(line) as object)
     expect(events[0]).toMatchObject({ addresses: [expect.stringContaining(host)], data: expect.stringContaining(HIDDEN) })
     expect(events).toContainEqual(expect.objectContaining({ namespace }))

@@ -101,9 +101,10 @@ export class RoutedNetwork implements AsyncDisposable {
     await home.router.run(['nft', '--file', '-'], `add rule ip router inward iifname eth0 tcp dport ${PORT} dnat to ${home.address}:${PORT}\n`)
   }
 
-  /** Runs `raftmesh start` on a machine. A second call for that machine uses the same data directory. */
+  /** Runs `raftmesh start` on a machine. A second call for that machine uses the same data directory. Without a key, it is open. */
   start (host: Host, ...args: string[]): CliNode {
-    const node = new CliNode(join(this.directory, host.name), ['--name', host.name, '--listen', `0.0.0.0:${PORT}`, ...args], { ...host, main: MAIN })
+    const admission = args.includes('--key-file') || args.includes('--admission') ? [] : ['--admission', 'open']
+    const node = new CliNode(join(this.directory, host.name), ['--name', host.name, '--listen', `0.0.0.0:${PORT}`, ...admission, ...args], { ...host, main: MAIN })
     this.#nodes.push(node)
     return node
   }

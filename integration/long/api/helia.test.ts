@@ -86,6 +86,7 @@ describe.skipIf(missing !== undefined)(`the guide's program with Helia${missing 
     await writeFile(join(directory, 'site.mjs'), snippet
       .replace(/^const bootstrap = .*$/m, `const bootstrap = ${JSON.stringify(bootstrap)}`)
       .replace('/ip4/0.0.0.0/tcp/4001', '/ip4/127.0.0.1/tcp/0')
+      .replace('process.env.KEY', JSON.stringify(Buffer.alloc(32, 'key').toString('base64')))
       .replace('await helia.start()', "$&\nconsole.log('address:', helia.libp2p.getMultiaddrs()[0].toString())")
       .replace('// At the end', `${EXCHANGE}$&`))
     const program = start(directory, 'node site.mjs', execPath)

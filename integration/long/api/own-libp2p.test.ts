@@ -18,6 +18,7 @@ describe('the program with a libp2p node of its own', () => {
     const program = snippet
       .replace(/^const bootstrap = .*$/m, 'const bootstrap = []')
       .replace('/ip4/0.0.0.0/tcp/4001', '/ip4/127.0.0.1/tcp/0')
+      .replace('process.env.KEY', JSON.stringify(Buffer.alloc(32, 'key').toString('base64')))
       .replace('// At the end', `
         const before = await cluster.getText('peer')
         await cluster.set('peer', node.peerId.toString())

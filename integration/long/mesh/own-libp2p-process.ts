@@ -7,6 +7,7 @@ import { memoryTransport, PORT } from '../../support/mesh/memory-transport.js'
 import { Mesh } from '../../support/mesh/mesh.js'
 import { playScenario } from '../../support/mesh/scenario.js'
 import { joinAndLock } from './join-and-lock.js'
+import { inClosedNetwork } from '../../support/closed-network.js'
 import type { Libp2p } from '@libp2p/interface'
 import type { Raft } from '../../../src/index.js'
 import type { Joined } from './join-and-lock.js'
@@ -58,7 +59,7 @@ await playScenario(async (dhtMode: DhtMode): Promise<OwnLibp2pResult> => {
   const hub1 = await startNode(mesh, dhtMode)
   const hub2 = await startNode(mesh, dhtMode, hub1)
   const [a, b] = [await startNode(mesh, dhtMode, hub1), await startNode(mesh, dhtMode, hub2)]
-  const joined = await joinAndLock([a.services.raft, b.services.raft])
+  const joined = await joinAndLock([a.services.raft, b.services.raft].map(inClosedNetwork))
   await mesh.clock.sleep(2 * MINUTE)
   return { ...joined, warnings: [...warnings] }
 })

@@ -32,7 +32,7 @@ const CALLERS = 40
 const { createNode } = await loadRaftmesh()
 const { dataDir, server, encryptionKey, work, isMember, values, valueBytes } = JSON.parse(process.argv[2]) as BulkPlan
 const keys = Array.from({ length: values }, (_, i) => `large/${i}`)
-const key = encryptionKey === undefined ? {} : { encryptionKey }
+const key = encryptionKey === undefined ? { admission: 'open' } as const : { encryptionKey }
 const timeouts = { request: 90_000 }
 const node = await createNode({ dataDir, listen: ['/ip4/0.0.0.0/tcp/4001'], bootstrap: server === undefined ? [] : [server] })
 

@@ -99,7 +99,7 @@ describe('over a long distance', { timeout: 120_000 }, () => {
     const hidden = await createNode({ dataDir: join(directory, 'hidden'), listen: [], bootstrap: nodes[0].addresses() })
     const visitor = await createNode({ bootstrap: nodes[0].addresses() })
     nodes.push(hidden, visitor)
-    await hidden.join(`${NAMESPACE}/hidden`, { preset: 'global', bootstrap: { mode: 'force' } })
+    await hidden.join(`${NAMESPACE}/hidden`, { admission: 'open', preset: 'global', bootstrap: { mode: 'force' } })
     await vi.waitFor(() => { expect(hidden.addresses().join()).toContain('/p2p-circuit') }, { timeout: 30_000 })
     const relayed = visitor.client(`${NAMESPACE}/hidden`, { peers: hidden.addresses(), timeouts: { request: 90_000 } })
     await relayed.barrier()

@@ -160,7 +160,7 @@ describe('a relay', { timeout: 90_000 }, () => {
       }
     })
     const member = await startHidden(relay)
-    const cluster = await member.join(NAMESPACE, ALONE)
+    const cluster = await member.join(NAMESPACE, { ...ALONE, admission: 'open' })
     const visitor = await start()
     const client = visitor.client(NAMESPACE, { peers: [await circuitOf(member)] })
     const value = 'a secret value, '.repeat(500)

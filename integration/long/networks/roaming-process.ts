@@ -65,7 +65,7 @@ async function begin (): Promise<void> {
 const methods: RoamingMethods = {
   start: async ({ bootstrap, dataDir }) => {
     node = await createNode({ bootstrap, balanceLeaders: false, ...dataDir === undefined ? {} : { dataDir, listen: ['/ip4/0.0.0.0/tcp/4001'] } })
-    handle = dataDir === undefined ? node.client(NAMESPACE) : await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 } })
+    handle = dataDir === undefined ? node.client(NAMESPACE) : await node.join(NAMESPACE, { admission: 'open', bootstrap: { mode: 'expect', expect: 3 } })
     await handle.set('small', '')
   },
   lead: async () => { if ('isLeader' in handle && !handle.isLeader()) await handle.transferLeadership(node.peerId) },

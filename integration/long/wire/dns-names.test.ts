@@ -8,6 +8,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { RemoteNode } from '../../../src/cli/remote-node.js'
 import { createNode } from '../../../src/index.js'
+import { inClosedNetwork } from '../../support/closed-network.js'
 import type { Parsed } from '../../../src/cli/command.js'
 import type { Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../../../src/index.js'
 import type { LookupOptions } from 'node:dns'
@@ -46,7 +47,7 @@ afterEach(async () => {
 const named = (name: string): string => `/dns4/${name}/tcp/${port}`
 
 async function start (name: string, host: string, options: CreateNodeOptions = {}): Promise<RaftNode> {
-  const node = await createNode({ dataDir: join(directory, name), listen: [`/ip4/${host}/tcp/${port}`], ...options })
+  const node = inClosedNetwork(await createNode({ dataDir: join(directory, name), listen: [`/ip4/${host}/tcp/${port}`], ...options }))
   nodes.add(node)
   return node
 }

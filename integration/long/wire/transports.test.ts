@@ -41,7 +41,7 @@ async function expectReplication (options: CreateNodeOptions): Promise<void> {
   const first = await start(options)
   const nodes = [first, await start({ ...options, bootstrap: first.addresses() })]
   const clusters = await Promise.all(nodes.map(async node =>
-    await node.join(NAMESPACE, { preset: 'local', timeouts: { election: 5_000 }, bootstrap: { mode: 'expect', expect: 2 } })))
+    await node.join(NAMESPACE, { admission: 'open', preset: 'local', timeouts: { election: 5_000 }, bootstrap: { mode: 'expect', expect: 2 } })))
   await Promise.all(clusters.map(async cluster => { await cluster.set('formed', '') }))
   const connections = nodes.flatMap(node => node.libp2p.getConnections())
   const links = connections.flatMap(({ streams }) => streams).filter(({ protocol }) => protocol.includes('transport'))
@@ -100,7 +100,7 @@ describe('replication of small and large values', () => {
         }
       }))
     }
-    const clusters = await Promise.all(nodes.map(async node => await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 } })))
+    const clusters = await Promise.all(nodes.map(async node => await node.join(NAMESPACE, { admission: 'open', bootstrap: { mode: 'expect', expect: 3 } })))
     const said = (): unknown[] => clusters.map(cluster => cluster.stats().faultTolerance)
     await expect.poll(said, { timeout: 30_000 }).toEqual([0, 0, 0])
     // No event tells that the nodes have ended their checks of new links, and are idle.
