@@ -17,7 +17,7 @@ import type { CreateNodeOptions, RaftNode } from '../../src/index.js'
 
 const [NS, OTHER, POOL] = ['/raft/orders', '/raft/other', '/raft/tenants']
 const OPEN = { admission: 'open' } as const
-const JOIN = { bootstrap: { mode: 'join' } } as const
+const JOIN = { bootstrap: { mode: 'join', timeout: 300 } } as const
 const ONLY_HERE = /serves only that peer's machine/
 const encryptionKey = generateEncryptionKey()
 

@@ -68,7 +68,7 @@ describe('resolveJoinOptions', () => {
       repair: true,
       advertise: true,
       useDht: true,
-      admission: 'open', encryptAtRest: false
+      admission: 'open', isLocalOnly: true, encryptAtRest: false
     })
   })
 

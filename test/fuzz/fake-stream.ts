@@ -1,5 +1,6 @@
 import { StreamMessageEvent } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
 import { TypedEventEmitter } from 'main-event'
 import { FrameDecoder } from '../../src/wire/stream/frames.js'
 import type { Connection, MessageStreamEvents, Stream } from '@libp2p/interface'
@@ -79,4 +80,4 @@ export class FakeStream extends TypedEventEmitter<MessageStreamEvents> {
   }
 }
 
-export const fakeConnection = { remotePeer: peerIdFromString(PEER) } as unknown as Connection
+export const fakeConnection = { remotePeer: peerIdFromString(PEER), remoteAddr: multiaddr('/ip4/10.0.0.1/tcp/4001') } as unknown as Connection

@@ -1,5 +1,6 @@
 import { streamPair } from '@libp2p/utils'
 import { peerIdFromString } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it, vi } from 'vitest'
 import { GroupKeyRings } from '../../../src/wire/link/group-key-rings.js'
 import { Link } from '../../../src/wire/link/link.js'
@@ -12,6 +13,8 @@ import type { Message } from '../../../src/raft/types.js'
 import type { LinkHost } from '../../../src/wire/link/link.js'
 import type { FramedStream } from '../../../src/wire/stream/framed-stream.js'
 import type { Connection, Stream } from '@libp2p/interface'
+
+const remoteAddr = multiaddr('/ip4/10.0.0.1/tcp/4001')
 
 const PEER = '12D3KooWQoMLsHpq7qkqAWqJDZxJVHVDFpxVNMEzUMZSZqGE2Kwk'
 const timings = { livenessMs: 100, deadMs: 400, abandonMs: 2_000, dialTimeoutMs: 60_000, redialMinMs: 10, redialMaxMs: 100 }
@@ -37,7 +40,7 @@ it('a link gives a peer the full time to respond after its first lane is open', 
   const opened: Array<(stream: Stream) => void> = []
   const aborted: Error[] = []
   const connection = {
-    newStream: async () => new Promise<Stream>(resolve => { opened.push(resolve) }),
+    remoteAddr, newStream: async () => new Promise<Stream>(resolve => { opened.push(resolve) }),
     abort: (err: Error) => { aborted.push(err) }
   } as unknown as Connection
   const { link, counters } = held(clock, connection)
@@ -65,7 +68,7 @@ it('a link gives a peer the full time to respond after its first lane is open', 
 
 it('a link notices a silent peer in the usual time right after this process was stopped', async () => {
   const clock = new ManualClock()
-  const connection = { newStream: async () => (await streamPair())[0] } as unknown as Connection
+  const connection = { remoteAddr, newStream: async () => (await streamPair())[0] } as unknown as Connection
   const { link } = held(clock, connection)
   await vi.waitFor(() => { expect([link.control.attached, link.log.attached]).toEqual([true, true]) })
   const stoppedMs = 100 * timings.deadMs
@@ -94,7 +97,7 @@ describe('a link with relayed connections', () => {
         direct: isDirect,
         status: 'open',
         timeline: { open: all.length },
-        newStream: async () => streams[streams.push((await streamPair())[0]) - 1],
+        remoteAddr, newStream: async () => streams[streams.push((await streamPair())[0]) - 1],
         abort: (error: Error) => {
           connection.status = 'aborted'
           for (const stream of streams) stream.abort(error)
@@ -193,7 +196,7 @@ describe('a link with relayed connections', () => {
 it('a link sends large appends in turns of the scheduler, and small ones and heartbeats at once', async () => {
   const [control, log] = [new FakeStream(), new FakeStream()]
   const unopened = [control, log]
-  const connection = { newStream: async () => unopened.shift()?.asStream } as unknown as Connection
+  const connection = { remoteAddr, newStream: async () => unopened.shift()?.asStream } as unknown as Connection
   const steps: Array<() => void> = []
   const scheduler = { serving: () => ({ isOver: true, turn: async () => {}, run: (step: () => void) => { steps.push(step) } }) }
   const { link } = held(new ManualClock(), connection, { scheduler })
