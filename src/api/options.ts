@@ -262,7 +262,9 @@ export function resolveClientOptions (options: ClientOptions & { [REST_AFTER]?: 
 }
 
 function checkClientPeers (peers: unknown): Array<PeerId | Multiaddr> {
-  if (!Array.isArray(peers)) throw new InvalidArgumentError(`peers must be an array of peer ids and multiaddrs, got ${describe(peers)}`)
+  if (!Array.isArray(peers)) {
+    throw new InvalidArgumentError(`peers must be an array of peer ids and multiaddrs, got ${describeAddress(peers)}`)
+  }
   return peers.map((peer: unknown) => checkPeerOrAddress(peer, 'peers', 'An entry of peers'))
 }
 
