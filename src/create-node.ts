@@ -71,7 +71,7 @@ type Services = ServiceMap & { raft: RaftService, raftRelays: RelayService }
  * Creates and starts a node: libp2p with everything that raftmesh needs (TCP, Noise, yamux, identify, ping, a DHT), and the raft service.
  * One database in `dataDir` holds all of its data, including its identity.
  *
- * @throws InvalidArgumentError for a wrong option; BootstrapError if none of the `bootstrap` addresses is valid; StoreInUseError if another
+ * @throws InvalidArgumentError for a wrong option; BootstrapError if a `bootstrap` address is not valid; StoreInUseError if another
  * process uses `dataDir`; StoreIdentityError if `dataDir` belongs to another peer id or is not from raftmesh; StoreCorruptError if its data
  * is damaged; UnavailableError if it cannot listen on an address
  *
@@ -92,8 +92,7 @@ export async function startNode (options: CreateNodeOptions): Promise<InProcessN
   const announce = checkAddresses(options.announce ?? [], 'announce')
   const useMdns = checkBoolean(options.mdns, false, 'mdns')
   const patchLibp2p = resolvePatchLibp2p(options.patchLibp2p)
-  const invalid: Error[] = []
-  const bootstrap = parseBootstrap(options.bootstrap ?? [], error => { invalid.push(error) })
+  const bootstrap = parseBootstrap(options.bootstrap ?? [])
   const listen = listenAddresses(options, bootstrap)
   const relay = resolveRelay(options.relay)
   if (relay !== undefined && (options.libp2p?.addresses?.listen ?? listen).length === 0) {
@@ -118,7 +117,7 @@ export async function startNode (options: CreateNodeOptions): Promise<InProcessN
     const dialer = (): BootstrapDialer | undefined => node === undefined ? undefined : InProcessNode.dialerOf(node)
     const parts = { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, dialer, loggerOf }
     libp2p = await createLibp2p<Services>(libp2pOptions(parts))
-    node = new InProcessNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
+    node = new InProcessNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, useMdns, options, loggerOf(libp2p.logger))
     return node
   } catch (error) {
     await libp2p?.stop()
@@ -234,12 +233,11 @@ export class InProcessNode extends NodeBase implements RaftNode {
 
   constructor (
     readonly libp2p: Libp2p<Services>, private readonly store: NodeStore | undefined, private readonly patches: Libp2pPatches,
-    bootstrap: Multiaddr[], invalid: readonly Error[], dialDiscovered: boolean, options: CreateNodeOptions, logger: NodeLogger
+    bootstrap: Multiaddr[], dialDiscovered: boolean, options: CreateNodeOptions, logger: NodeLogger
   ) {
     const log = logger.forComponent('raft:node')
     super(log)
     this.#logger = logger
-    for (const error of invalid) log.error('%s', error.message)
     this.#dialer = new BootstrapDialer(bootstrap, {
       connectionManager: {
         openConnection: async (target, options) => {

@@ -3,6 +3,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
 import { describe, quote } from '../base/arguments.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
+import { HIDDEN } from '../secrets.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /**
@@ -11,15 +12,19 @@ import type { Multiaddr } from '@multiformats/multiaddr'
  * @throws InvalidArgumentError
  */
 export function checkAddress (address: unknown, what: string): Multiaddr {
+  const given = isMultiaddr(address) ? address.toString() : address
   try {
+    // First, because the errors of the parsers quote parts of the text.
+    if (mayHavePassword(given)) throw new InvalidArgumentError('it has a user, a password or parameters: leave them out')
     const text = typeof address === 'string' ? address.trim() : undefined
     const parsed = multiaddr(text === undefined ? address as Multiaddr : text.startsWith('/') ? text : fromHostAndPort(text))
     if (parsed.getComponents().length === 0) throw new InvalidArgumentError('it is empty')
+    checkHosts(parsed)
     const peer = parsed.getComponents().findLast(({ name }) => name === 'p2p')?.value
     if (peer !== undefined) peerIdFromString(peer)
     return parsed
   } catch (cause) {
-    throw new InvalidArgumentError(`${what}: ${describeAddress(isMultiaddr(address) ? address.toString() : address)} is not a multiaddr ` +
+    throw new InvalidArgumentError(`${what}: ${describeAddress(given)} is not a multiaddr ` +
       `or host:port (${messageOf(cause)}). Write an address such as node1:4001, 10.0.0.7:4001, [::1]:4001 or /ip4/10.0.0.7/tcp/4001`)
   }
 }
@@ -30,8 +35,37 @@ export function checkAddress (address: unknown, what: string): Multiaddr {
  * @throws InvalidArgumentError
  */
 export function checkAddresses (addresses: unknown, what: string): string[] {
-  if (!Array.isArray(addresses)) throw new InvalidArgumentError(`${what} must be an array of multiaddrs, got ${describe(addresses)}`)
-  return addresses.map(address => checkAddress(address, what).toString())
+  if (!Array.isArray(addresses)) {
+    throw new InvalidArgumentError(`${what} must be an array of multiaddrs, got ${describeAddress(addresses)}`)
+  }
+  return checkEachAddress(addresses, what).map(String)
+}
+
+/**
+ * Like {@link checkAddress} for each entry of a list.
+ *
+ * @throws InvalidArgumentError
+ */
+export function checkEachAddress (addresses: readonly unknown[], what: string): Multiaddr[] {
+  // If the list was split at a comma in a password, the entry before this one has the first part of that password.
+  const last = addresses.findLast(mayHavePassword)
+  if (last !== undefined) checkAddress(last, what)
+  return addresses.map(address => checkAddress(address, what))
+}
+
+/** Recognizes `user:password@host` and `host?password=…`. Only the path of a Unix socket may have these characters. */
+function mayHavePassword (address: unknown): address is string {
+  return typeof address === 'string' && /[@?=]/.test(address) && !address.trim().startsWith('/unix/')
+}
+
+/** The parser of multiaddrs accepts any text as a name, and a host without a port. No node can be reached there. */
+function checkHosts (address: Multiaddr): void {
+  const parts = address.getComponents()
+  for (const [i, { name, value = '' }] of parts.entries()) {
+    if (name.startsWith('dns') && /[^\p{L}\p{M}\p{N}_.-]/u.test(value)) throw new InvalidArgumentError('its host name is not valid')
+    const next = parts.at(i + 1)?.name ?? 'p2p'
+    if (/^(ip[46]|dns[46]?)$/.test(name) && next.startsWith('p2p')) throw new InvalidArgumentError('it has no port')
+  }
 }
 
 /** Matches a multiaddr, a text with a port, a dotted host name, an IPv6 address, or a peer id, even with a mistake. */
@@ -40,6 +74,7 @@ const LIKE_ADDRESS =
 
 /** Describes a wrong address or peer id. A long text that resembles neither may be a secret, and is not shown. */
 export function describeAddress (value: unknown): string {
+  if (mayHavePassword(value)) return quote(/[?=]/.test(value) ? HIDDEN : `…${value.slice(value.lastIndexOf('@'))}`)
   return typeof value === 'string' && LIKE_ADDRESS.test(value.trim()) ? quote(value) : describe(value)
 }
 

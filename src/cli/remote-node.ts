@@ -12,7 +12,7 @@ import { commandLogger } from './logger.js'
 import { notHosted } from './local-node.js'
 import { requestConnection } from '../client/request-connection.js'
 import { readToken } from './token.js'
-import { checkAddress } from '../api/address.js'
+import { checkEachAddress } from '../api/address.js'
 import { nodeRequest } from '../protocol/requests.js'
 import type { Client } from '../api/api.js'
 import type { InProcessNode } from '../create-node.js'
@@ -41,7 +41,7 @@ export class RemoteNode implements ReachedNode {
   }
 
   static async connect (parsed: Parsed, { signal, timeoutMs }: Omit<ClientInit, 'encryptionKey'>): Promise<RemoteNode> {
-    const addresses = parsed.list('peer').map(address => checkAddress(address, '--peer'))
+    const addresses = checkEachAddress(parsed.list('peer'), '--peer')
     const incomplete = addresses.find(endsAtRelay)
     if (incomplete !== undefined) {
       throw new InvalidArgumentError(`--peer ${incomplete.toString()} names only a relay: add /p2p/ and the peer id of the node behind it`)

@@ -105,7 +105,7 @@ describe('names', () => {
     const address = fc.oneof(anyText, fc.array(part, { maxLength: 7 }).map(parts => `/${parts.join('/')}`))
     fc.assert(fc.property(fc.array(address, { maxLength: 3 }), list => {
       expect(parseAddresses(list).length).toBeLessThanOrEqual(list.length)
-      attempt(() => parseBootstrap(list, error => { expect(error).toBeInstanceOf(BootstrapError) }), [BootstrapError])
+      attempt(() => parseBootstrap(list), [BootstrapError])
     }), runs(200))
   })
 })

@@ -137,8 +137,8 @@ describe('bootstrap addresses', () => {
     await cluster.set('k', 'v')
   })
 
-  it('does not start a node if none of the addresses is valid', async () => {
-    await expect(createNode({ dataDir: join(mesh.directory, 'invalid'), listen: loopback, bootstrap: ['not an address'] })).rejects.toMatchObject({ name: 'BootstrapError' })
+  it('does not start a node if one of the addresses is not valid', async () => {
+    await expect(createNode({ dataDir: join(mesh.directory, 'invalid'), listen: loopback, bootstrap: [mesh.node('a').address, 'not an address'] })).rejects.toMatchObject({ name: 'BootstrapError' })
   })
 })
 

@@ -59,7 +59,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const listen = parsed.list('listen')
   const announce = parsed.list('announce')
   const { parseBootstrap } = await import('../../net/bootstrap/bootstrap-dialer.js')
-  const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
+  const bootstrap = parseBootstrap(parsed.list('join'))
   await checkListen(bootstrap, listen)
   for (const message of await listenWarnings(listen)) output.err(warningLine(message, parsed.flag('json')))
   const names = await import('../../net/peers/describe-node.js')

@@ -2,8 +2,7 @@ import { BootstrapError, messageOf } from '../../errors.js'
 import { namedPeer } from '../peers/addresses.js'
 import { nameResolver } from '../peers/dns-names.js'
 import { BootstrapAddress } from './bootstrap-address.js'
-import { describe } from '../../base/arguments.js'
-import { checkAddress } from '../../api/address.js'
+import { checkEachAddress, describeAddress } from '../../api/address.js'
 import type { AddressInit } from './bootstrap-address.js'
 import type { BootstrapStatus } from '../../api/api.js'
 import type { ResolveName } from '../peers/dns-names.js'
@@ -65,28 +64,19 @@ export class BootstrapDialer {
 }
 
 /**
- * Parses the bootstrap addresses. Calls `report` for each one that is not valid. The list may be empty, as for the first node of a mesh.
- * Empty entries are left out: they come from a trailing comma, or from splitting a variable that is empty.
+ * Parses the bootstrap addresses. The list may be empty, as for the first node of a mesh. Blank entries are left out: they come from a
+ * trailing comma, or from splitting a variable that is empty.
  *
- * @throws BootstrapError if there are addresses, and none of them is valid
+ * @throws BootstrapError if an address is not valid. Without it, the node might miss its group and found a second one
  */
-export function parseBootstrap (addresses: ReadonlyArray<string | Multiaddr>, report: (error: BootstrapError) => void): Multiaddr[] {
+export function parseBootstrap (addresses: ReadonlyArray<string | Multiaddr>): Multiaddr[] {
   if (typeof addresses === 'string' && addresses !== '') {
-    throw new BootstrapError(`bootstrap must be an array of addresses, got ${describe(addresses)}`)
+    throw new BootstrapError(`bootstrap must be an array of addresses, got ${describeAddress(addresses)}`)
   }
   const given = [...addresses].filter(address => String(address).trim() !== '')
-  const valid: Multiaddr[] = []
-  const errors: BootstrapError[] = []
-  for (const address of given) {
-    try {
-      valid.push(checkAddress(address, 'Bootstrap address'))
-    } catch (error) {
-      errors.push(new BootstrapError(messageOf(error)))
-    }
+  try {
+    return checkEachAddress(given, 'Bootstrap address')
+  } catch (error) {
+    throw new BootstrapError(messageOf(error))
   }
-  const [first] = errors
-  if (first !== undefined && given.length === 1) throw first
-  for (const error of errors) report(error)
-  if (first !== undefined && valid.length === 0) throw new BootstrapError(`None of the bootstrap addresses is valid. ${first.message}`)
-  return valid
 }

@@ -239,15 +239,13 @@ describe('a name whose lookups fail', () => {
 })
 
 describe('parseBootstrap', () => {
-  it('reports invalid addresses, and keeps the others', () => {
-    const report = vi.fn()
-    expect(parseBootstrap(['nonsense', address.toString(), '/ip4/1.2.3.4/tcp/5/p2p/bob'], report)).toEqual([address])
-    expect(report).toHaveBeenCalledTimes(2)
+  it('refuses a list with one address that is not valid', () => {
+    expect(() => parseBootstrap([address.toString(), '/ip4/1.2.3.4/tcp/5/p2p/bob'])).toThrow(BootstrapError)
+    expect(() => parseBootstrap(['a', address])).toThrow(/"a" is not a multiaddr/)
   })
 
-  it('refuses a list without any valid address, but accepts an empty list', () => {
-    expect(() => parseBootstrap(['a', 'b'], () => {})).toThrow(BootstrapError)
-    expect(() => parseBootstrap(['a'], () => {})).toThrow(/"a" is not a multiaddr/)
-    expect(parseBootstrap([], () => {})).toEqual([])
+  it('ignores blank entries, and accepts an empty list', () => {
+    expect(parseBootstrap(['', address.toString(), ' '])).toEqual([address])
+    expect(parseBootstrap([])).toEqual([])
   })
 })
