@@ -3,6 +3,7 @@ import { machineVersionOf } from '../base/machine-version.js'
 import { byteString } from '../base/bytes.js'
 import { commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
+import type { StoreIdentityError } from '../errors.js'
 import { Scheduler } from '../base/async/scheduler.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
 import { LongTurn } from './loop/long-turn.js'
@@ -126,7 +127,7 @@ export class Engine implements GroupHost {
     })
   }
 
-  /** Why the store failed, if it did. Every group has stopped then, and none can be opened. */
+  /** Why the engine has halted, if it has. Every group has stopped then, and none can be opened. */
   get failure (): Error | undefined { return this.#failure }
 
   stats (): EngineStats {
@@ -323,12 +324,17 @@ export class Engine implements GroupHost {
    * depends on the store any more.
    */
   #onStoreFailure (error: Error): void {
-    if (this.#failure !== undefined) return
     const failure = error instanceof StorePoisonedError
       ? error
       : new StorePoisonedError(
         `writing to the store failed (${error.message}), so every group of this node has stopped: fix the cause and restart the process`,
         { cause: error })
+    this.halt(failure)
+  }
+
+  /** Stops every group for good, without a last message or write. */
+  halt (failure: StorePoisonedError | StoreIdentityError): void {
+    if (this.#failure !== undefined) return
     this.#failure = failure
     this.writes.fail()
     for (const group of [...this.#groups.values()]) group.wake().fail(failure)

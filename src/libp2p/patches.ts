@@ -7,6 +7,7 @@ import { gateInbound } from './inbound-gate.js'
 import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
 import { filterNewPeers, setRefreshInterval } from './kad.js'
 import { portableNoise } from './noise-crypto.js'
+import { onOwnKey } from './own-key.js'
 import { tunedNoise, tunedYamux } from './tuning.js'
 import type { Libp2p } from '@libp2p/interface'
 
@@ -16,13 +17,15 @@ export interface Libp2pPatches {
   readonly guardMuxers: typeof guardMuxers
   /** Absent without the patches: libp2p then decides alone which connections it accepts. */
   readonly gateInbound?: typeof gateInbound
+  /** Absent without the patches: a node then takes every process with its key for itself. */
+  readonly onOwnKey?: typeof onOwnKey
   readonly endAddressTimer: typeof endAddressTimer
   readonly filterNewPeers: typeof filterNewPeers
   readonly setRefreshInterval: typeof setRefreshInterval
 }
 
 const patched: Libp2pPatches = {
-  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer, filterNewPeers, setRefreshInterval
+  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, onOwnKey, endAddressTimer, filterNewPeers, setRefreshInterval
 }
 const stock: Libp2pPatches = {
   noise: portableNoise,

@@ -2,7 +2,7 @@ import { raceSignal } from 'race-signal'
 import { untilSettled } from '../../base/async/signals.js'
 import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
 import {
-  GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, asError
+  GroupFailedError, ProtocolVersionError, StoreCorruptError, StoreIdentityError, StorePoisonedError, UnknownOutcomeError, asError
 } from '../../errors.js'
 import { ApplyError } from '../../machine/apply-error.js'
 import { repeatIfLate } from '../../machine/call-limit.js'
@@ -886,7 +886,7 @@ export class ActiveGroup {
   /** Stops this group for good on this node. Rejects all waiting calls, and drops the messages and writes that are queued. */
   fail (error: Error): void {
     if (this.#ended) return
-    const poisoned = error instanceof StorePoisonedError
+    const poisoned = error instanceof StorePoisonedError || error instanceof StoreIdentityError
     const failure = poisoned ? error : groupFailure(this.#init.namespace, error)
     this.#failure = failure
     this.#host.log('%s failed: %s', this.#init.namespace, error.stack ?? error.message)

@@ -22,6 +22,8 @@ export interface BootstrapDialerInit extends Omit<AddressInit, 'resolve'> {
  * gives up after half a minute. A node whose only known peer restarts slowly would then stay alone for ever.
  */
 export class BootstrapDialer {
+  /** The addresses that name this node's peer id. All nodes may have the same list. */
+  readonly ownAddresses: readonly Multiaddr[]
   readonly #addresses: readonly BootstrapAddress[]
   readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
     for (const address of this.#addresses) address.onDisconnect(peer)
@@ -29,9 +31,9 @@ export class BootstrapDialer {
 
   constructor (addresses: readonly Multiaddr[], private readonly init: BootstrapDialerInit) {
     const { resolve = nameResolver() } = init
+    this.ownAddresses = addresses.filter(address => namedPeer(address)?.equals(init.self) === true)
     this.#addresses = addresses
-      // All nodes may have the same list, so this node's own address may be in it.
-      .filter(address => namedPeer(address)?.equals(init.self) !== true)
+      .filter(address => !this.ownAddresses.includes(address))
       .map(address => new BootstrapAddress(address, { ...init, resolve }))
   }
 

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { CODE_P2P } from '@multiformats/multiaddr'
 import { defer } from '../../base/async/deferred.js'
-import { abortReason, LinkedSignal, pause, untilSettled, whenAborted } from '../../base/async/signals.js'
+import { abortReason, LinkedSignal, pause, timeLimit, untilSettled, whenAborted } from '../../base/async/signals.js'
 import { asError, ClosedError, isError, UnavailableError } from '../../errors.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
 import { dialSettings } from '../../libp2p/dial-settings.js'
@@ -191,6 +191,13 @@ export class PeerDialer implements Dialer {
   /** Opens a new connection at these addresses or at observed ones, and asks no other node for help. */
   async dialBack (peer: PeerId, addresses: readonly Multiaddr[]): Promise<Connection> {
     return await this.#dial(peer, 'back', { addresses })
+  }
+
+  /** Begins a handshake at an address that names this node's own peer id. It gives no connection, but shows a twin. Never rejects. */
+  async dialOwn (address: Multiaddr): Promise<void> {
+    if (isCircuit(address)) return
+    const limit = timeLimit(this.clock, this.settings.dialMs)
+    await Promise.allSettled([this.#open(this.components.peerId, address.decapsulateCode(CODE_P2P), limit, () => {})])
   }
 
   async openStream (peer: PeerId, protocol: string, options?: Parameters<Dialer['openStream']>[2]): Promise<Stream> {

@@ -10,7 +10,7 @@ export interface RaftComponents {
   readonly privateKey: PrivateKey
   readonly registrar: Registrar
   readonly connectionManager: ConnectionManager
-  readonly upgrader: Pick<Upgrader, 'getStreamMuxers'>
+  readonly upgrader: Pick<Upgrader, 'getStreamMuxers'> & Partial<Pick<Upgrader, 'getConnectionEncrypters'>>
   readonly addressManager: AddressManager
   readonly peerStore: PeerStore
   readonly contentRouting: ContentRouting

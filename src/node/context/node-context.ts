@@ -107,7 +107,9 @@ export interface NodeContext {
   /** Returns the addresses by which this node enters the mesh. Undefined if it has none. */
   readonly entryPoints: (() => readonly EntryPoint[]) | undefined
   /** Returns the dialer of those addresses. A program's own libp2p node has none. */
-  readonly bootstrap?: (() => Pick<BootstrapDialer, 'identify' | 'status'> | undefined) | undefined
+  readonly bootstrap?: (() => Pick<BootstrapDialer, 'identify' | 'ownAddresses' | 'status' | 'stop'> | undefined) | undefined
+  /** Resolves when a namespace may open. Rejects if this node has stopped for another process with its key. */
+  readonly checkTwins?: (() => Promise<void>) | undefined
   /** Returns whether the node has begun to close its clients and namespaces. */
   readonly isStopping: () => boolean
   /** Returns whether no other node can know this one. Undefined if the node's options allow that already. */

@@ -328,6 +328,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: create it with one, or use client()')
     }
     await this.node.deletions?.opening(this.namespace)
+    if (this.node.checkTwins !== undefined) await this.node.checkTwins()
     const loading = this.#load(store, options).catch(async (error: unknown) => {
       if (!(error instanceof StoreCorruptError) || error instanceof ForeignStateError) throw error
       return await this.#prepareRepair(error)
@@ -637,6 +638,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const { backups } = this.options
     if (backups !== undefined) await this.node.backups?.markDeleted(backups, this.namespace, hex(clusterId), retiredInto)
   }
+
+  /** The node has stopped for good, so it must found no group. */
+  endForming (failure: Error): void { if (this.#phase.name === 'forming') this.#phase.abort.abort(failure) }
 
   onGroupFailure (error: Error): void {
     const damage = damageIn(error)

@@ -94,7 +94,7 @@ export interface NodeStorage extends Pick<BackupTargetsInit, 'openTarget'> {
 /** The members of the context that the owner of a node provides as they are. */
 type Given = Pick<NodeContext,
   'components' | 'logger' | 'clock' | 'random' | 'newId' | 'deadlines' | 'commandSet' | 'entryPoints' | 'isUnknown' | 'work' | 'pools' |
-  'isOperator' | 'objectionsToStop' | 'makeGuest' | 'bootstrap'>
+  'isOperator' | 'objectionsToStop' | 'makeGuest' | 'bootstrap' | 'checkTwins'>
 
 export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'>, Pick<NodeHealthInit, 'probes'> {
   readonly network: NodeNetwork

@@ -29,6 +29,7 @@ import { watchDirectory } from './directory-watch.js'
 import { drain } from './drain.js'
 import { checkDrain } from './end-work.js'
 import { RunningWork } from '../../recipes/shared/running-work.js'
+import { TwinGuard } from './twin-guard.js'
 import { openRescueSocket } from './rescue-socket.js'
 import { limitConnections } from '../../net/connection-limit.js'
 import { withLibp2pCheck } from '../../libp2p/major-version.js'
@@ -130,6 +131,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   /** Not `#running`: tests use its command port to send requests that no client sends. */
   running: Running | undefined
   readonly #stops = new Stops()
+  readonly #twins: TwinGuard
   #rescue: Promise<RescueSocket | undefined> | undefined
   #work = new RunningWork()
   #drained: Promise<Drained> | undefined
@@ -165,6 +167,10 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const patches = libp2pPatches(this.#init.patchLibp2p)
     // Before there are any connections, because the guard changes only new muxers.
     patches.guardMuxers(components.upgrader.getStreamMuxers().values())
+    this.#twins = new TwinGuard({
+      components, patches, hosts: this.#hosts, ownsConnections: ownDht !== undefined,
+      running: () => this.#started && !this.#isStopAnnounced ? this.running : undefined
+    })
     if (init.limits?.connections !== undefined) {
       const isMember = (peer: string): boolean => this.running?.network.links.isMember(peer) === true
       limitConnections(components, this.#init.limits.connections, isMember, patches)
@@ -276,6 +282,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       warn: logger.warn,
       work: this.#work,
       bootstrap: this.bootstrap,
+      checkTwins: async () => { await this.#twins.check() },
       commandSet: COMMAND_SET,
       probes: processProbes,
       newId: () => randomBytes(8).toString('hex'),
