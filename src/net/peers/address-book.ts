@@ -1,11 +1,12 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { nodeKey } from '../../storage/index.js'
-import { peerIdOrNone } from './addresses.js'
+import { parseAddresses, peerIdOrNone } from './addresses.js'
 import { BackgroundWrites, nodeRows } from './node-rows.js'
 import { readRecord } from './peer-record.js'
 import { readMembers, recordMembers } from './stored-members.js'
 import type { AddressKeeper } from './address-keeper.js'
 import type { GroupMembers } from './stored-members.js'
+import type { WorkingAddresses } from './working-addresses.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
@@ -18,6 +19,8 @@ import type { TypedEventTarget } from 'main-event'
 const PREFIX = 'address/'
 /** The same for their names. */
 const NAME_PREFIX = 'name/'
+/** The same for the addresses that have worked last. */
+const WORKING_PREFIX = 'working/'
 /** Maximum number of peers kept. Beyond it, the oldest that is in no group of this node is deleted. */
 const MAX_PEERS = 4_096
 /** Time between two looks for former members, in ms. A peer is deleted when two looks in a row have found no use for it. */
@@ -27,6 +30,7 @@ export interface AddressBookInit {
   readonly store: OrderedStore
   readonly peerStore: Pick<PeerStore, 'get'>
   readonly keeper: Pick<AddressKeeper, 'keep' | 'learn'>
+  readonly working?: WorkingAddresses | undefined
   /** Returns the namespaces that have a group on this node's disk, open or not. */
   readonly storedNamespaces: () => Promise<readonly string[]>
   /** Returns the nodes of this node's pools, and its bootstrap nodes. Undefined if they are not known now. */
@@ -72,13 +76,14 @@ export class BookedMembers {
 }
 
 /**
- * Stores the signed addresses of the members of all groups of this node. libp2p's peer store forgets addresses after an hour. But members
- * must find each other after all of them were down for a night, even if no bootstrap address works. It deletes a peer that has left all
- * groups on this disk.
+ * Stores the signed addresses of the members of all groups of this node, and the address that has worked last. libp2p's peer store forgets
+ * addresses after an hour. But members must find each other after all of them were down for a night, even if no bootstrap address works.
+ * It deletes a peer that has left all groups on this disk.
  */
 export class AddressBook {
   readonly #known = new Map<string, SignedAddresses>()
   readonly #names = new Map<string, string>()
+  readonly #working = new Map<string, string>()
   /** Number of groups on this node that each peer is a member of. */
   readonly #uses = new Map<string, number>()
   /** The peers for which the last look has found no use. */
@@ -106,9 +111,14 @@ export class AddressBook {
 
   /** Reads the stored addresses, and adds them to the peer store. */
   async start (): Promise<void> {
-    const { store, events, keeper } = this.init
+    const { store, events, keeper, working } = this.init
     for await (const [peer, record] of nodeRows(store, PREFIX)) this.#keep(peer, record)
     for await (const [peer, name] of nodeRows(store, NAME_PREFIX)) this.#names.set(peer, new TextDecoder().decode(name))
+    for await (const [peer, address] of storedWorking(store)) {
+      this.#working.set(peer, address.toString())
+      working?.set(peer, address)
+    }
+    if (working !== undefined) working.onChange = peer => { this.#storeWorking(peer) }
     await this.#feed()
     events.addEventListener('peer:update', this.#onUpdate)
     keeper.keep({ peers: () => this.#known.keys(), recordOf: peer => this.recordOf(peer) })
@@ -118,6 +128,7 @@ export class AddressBook {
   async stop (): Promise<void> {
     this.#timer?.cancel()
     this.#stopping.abort()
+    if (this.init.working !== undefined) this.init.working.onChange = undefined
     this.init.events.removeEventListener('peer:update', this.#onUpdate)
     await this.#pruning
     await this.#writes.ended
@@ -144,10 +155,18 @@ export class AddressBook {
     this.#writes.add(() => [{ type: 'put', key: keyOf(peer, NAME_PREFIX), value: new TextEncoder().encode(name) }])
   }
 
+  #storeWorking (peer: string): void {
+    const address = this.init.working?.of(peer)?.toString()
+    if (address === undefined || !this.#uses.has(peer) || this.#working.get(peer) === address) return
+    this.#working.set(peer, address)
+    this.#writes.add(() => [{ type: 'put', key: keyOf(peer, WORKING_PREFIX), value: new TextEncoder().encode(address) }])
+  }
+
   #retain (peer: string): void {
     const uses = this.#uses.get(peer) ?? 0
     this.#uses.set(peer, uses + 1)
     this.#unused.delete(peer)
+    if (uses === 0) this.#storeWorking(peer)
     if (uses > 0 || this.#known.has(peer) || peer === this.init.self.toString()) return
     this.init.peerStore.get(peerIdFromString(peer)).then(
       found => { this.#learn(peer, found.peerRecordEnvelope) },
@@ -170,6 +189,7 @@ export class AddressBook {
   /** Returns the writes that delete a peer. */
   #forget (peer: string): StoreOp[] {
     const prefixes = [...this.#known.delete(peer) ? [PREFIX] : [], ...this.#names.delete(peer) ? [NAME_PREFIX] : []]
+    if (this.#working.delete(peer)) prefixes.push(WORKING_PREFIX)
     return prefixes.map(prefix => ({ type: 'del', key: keyOf(peer, prefix) }))
   }
 
@@ -201,7 +221,7 @@ export class AddressBook {
       const { peers: members, unused: rows } = await readMembers(store, await storedNamespaces(), clock.wall())
       if (members === undefined || others === undefined) return rows
       const isUnused = (peer: string): boolean => !this.#uses.has(peer) && !members.has(peer) && !others.includes(peer)
-      const unused = [...new Set([...this.#known.keys(), ...this.#names.keys()])].filter(isUnused)
+      const unused = [...new Set([...this.#known.keys(), ...this.#names.keys(), ...this.#working.keys()])].filter(isUnused)
       const gone = unused.filter(peer => this.#unused.has(peer))
       this.#unused = new Set(unused)
       return [...rows, ...gone.flatMap(peer => this.#forget(peer))]
@@ -226,7 +246,16 @@ export async function storedAddresses (store: OrderedStore): Promise<Map<string,
     const id = peerIdOrNone(peer)
     if (id !== undefined) found.set(peer, [...readRecord(id, record)?.addresses ?? []])
   }
+  for await (const [peer, address] of storedWorking(store)) {
+    found.set(peer, [address, ...found.get(peer)?.filter(other => !other.equals(address)) ?? []])
+  }
   return found
+}
+
+async function * storedWorking (store: OrderedStore): AsyncGenerator<[peer: string, address: Multiaddr]> {
+  for await (const [peer, value] of nodeRows(store, WORKING_PREFIX)) {
+    for (const address of parseAddresses([new TextDecoder().decode(value)])) yield [peer, address]
+  }
 }
 
 function keyOf (peer: string, prefix = PREFIX): Uint8Array { return nodeKey(`${prefix}${peer}`) }

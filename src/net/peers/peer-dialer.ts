@@ -12,6 +12,7 @@ import { isCircuit, isLoopback, mostUseful } from './addresses.js'
 import { DialRace } from './dial-race.js'
 import { MAX_ADDRESSES } from './peer-record.js'
 import { TakenAddresses } from './taken-addresses.js'
+import { WorkingAddresses } from './working-addresses.js'
 import { dropOldest } from '../../base/drop-oldest.js'
 import type { Path } from './dial-race.js'
 import type { RaftComponents } from './raft-components.js'
@@ -25,7 +26,7 @@ import type { TransportManager } from '@libp2p/interface-internal'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** The order in which paths are tried. */
-const RANK = { pending: 0, signed: 1, observed: 2, question: 3, unsigned: 4, dialBack: 5, circuit: 6, usedCircuit: 7 }
+const RANK = { pending: 0, working: 1, signed: 2, observed: 3, question: 4, unsigned: 5, dialBack: 6, circuit: 7, usedCircuit: 8 }
 /** How long a dial whose paths have all failed waits for other nodes to say where they see the peer, in ms. */
 const QUESTION_MS = 1_000
 const DIAL_BACK = 'dial back'
@@ -110,6 +111,7 @@ export class PeerDialer implements Dialer {
   /** Set after the constructor, because it sends its requests through this dialer. */
   introducer: Introducer | undefined
   readonly settings: DialSettings
+  readonly working = new WorkingAddresses()
   readonly #dials = new Map<string, Dial>()
   readonly #failures = new Map<string, DialFailure>()
   readonly #taken: TakenAddresses
@@ -125,8 +127,13 @@ export class PeerDialer implements Dialer {
     const peer = connection.remotePeer
     this.#failures.delete(peer.toString())
     this.#taken.forget(peer.toString())
+    if (connection.direction === 'outbound') this.working.set(peer.toString(), connection.remoteAddr)
     const goals: readonly Goal[] = connection.direct ? [...ANY_CONNECTION, 'direct', 'back'] : ANY_CONNECTION
     for (const dial of this.#dialsOf(peer, goals)) this.#end(dial, connection)
+  }
+
+  readonly #onIdentify = ({ detail: { connection, listenAddrs } }: Libp2pEvents['peer:identify']): void => {
+    if (connection.direction === 'inbound') this.working.setInbound(connection, listenAddrs)
   }
 
   constructor (private readonly components: DialComponents, private readonly clock: Clock) {
@@ -135,6 +142,7 @@ export class PeerDialer implements Dialer {
     setMaxListeners(0, this.#stopping.signal)
     components.events.addEventListener('peer:update', this.#onUpdate)
     components.events.addEventListener('connection:open', this.#onConnection)
+    components.events.addEventListener('peer:identify', this.#onIdentify)
   }
 
   /** Ends all dials and handshakes. Call it before libp2p stops, which closes only the connections that it has at that moment. */
@@ -142,6 +150,7 @@ export class PeerDialer implements Dialer {
     this.#stopping.abort(stopped())
     this.components.events.removeEventListener('peer:update', this.#onUpdate)
     this.components.events.removeEventListener('connection:open', this.#onConnection)
+    this.components.events.removeEventListener('peer:identify', this.#onIdentify)
     for (const dial of this.#dials.values()) this.#end(dial, stopped())
   }
 
@@ -269,7 +278,12 @@ export class PeerDialer implements Dialer {
       : sorted.flatMap(({ multiaddr }) => this.#pathTo(dial, multiaddr, RANK.signed)).slice(0, MAX_ADDRESSES)
     // A peer that listens only on loopback is on this machine or nowhere.
     const mayBeHidden = addresses.some(({ multiaddr }) => !isLoopback(multiaddr) || isCircuit(multiaddr))
-    dial.race.add([...more, ...paths, ...mayBeHidden ? this.#introducedPaths(dial) : []])
+    // Alone, an old address would keep the dial from searching the DHT.
+    const working = paths.length > 0 && dial.goal !== 'back' ? this.working.of(dial.peer.toString()) : undefined
+    const again = working === undefined ? [] : this.#pathTo(dial, working, sorter === undefined ? RANK.working : RANK.observed)
+    // A race takes the first of two paths with one address, and the program's own order stays.
+    const known = sorter === undefined ? [...again, ...paths] : [...paths, ...again]
+    dial.race.add([...more, ...known, ...mayBeHidden ? this.#introducedPaths(dial) : []])
   }
 
   #introducedPaths (dial: Dial): Path[] {
@@ -335,7 +349,8 @@ export class PeerDialer implements Dialer {
       ? await connectionManager.openConnection(target, { signal: limit.signal, onProgress })
       : await transportManager.dial(target, { signal: limit.signal, onProgress })
     if (this.#stopping.signal.aborted) connection.abort(stopped())
-    if (connection.limits === undefined) return
+    // The connection has the IP address behind a name, which may change.
+    if (connection.limits === undefined) return this.working.set(peer.toString(), address)
     await connection.close()
     throw new Error('the relay limits the time or the bytes of a connection')
   }

@@ -249,7 +249,7 @@ export class AssembledNode {
   #makeAddressBook (store: OrderedStore): AddressBook {
     const { components: { events, peerStore, peerId: self }, network, clock, logger, pools, entryPoints } = this.init
     return new AddressBook({
-      store, peerStore, events, clock, self, keeper: network.addresses, log: logger.forComponent('raft'),
+      store, peerStore, events, clock, self, keeper: network.addresses, working: network.dialer?.working, log: logger.forComponent('raft'),
       storedNamespaces: async () => await storedNamespaces(store),
       otherPeers: async options => {
         // The groups that a node knows of are the directories of its pools.
