@@ -60,8 +60,8 @@ export interface Policy {
   readonly authorized: readonly string[]
   /** Sorted by peer and prefix. There is at most one rule for each pair. */
   readonly roles: readonly RoleRule[]
-  /** Whether the program's own state machine is wrapped in `ExactlyOnce`. Absent for the built-in one, and before command set 8. */
-  readonly machine?: OwnMachineKind
+  /** The group's kind of state machine. Absent until it is recorded: for an own one from command set 8 on, otherwise from 15 on. */
+  readonly machine?: OwnMachineKind | 'built-in'
   /** Version of the program's own state machine. Absent for version 0, and so before command set 14. */
   readonly machineVersion?: number
   /** Absent unless the group was restored or recovered, and before command set 9. */
@@ -165,7 +165,7 @@ export function decodePolicy (text: string): Policy {
   if (admission !== undefined && admission !== 'allow-list') {
     throw new InvalidArgumentError('The policy has an admission that this version does not know: upgrade this node')
   }
-  if (machine !== undefined && machine !== 'plain' && machine !== 'exactly-once') {
+  if (machine !== undefined && machine !== 'plain' && machine !== 'exactly-once' && machine !== 'built-in') {
     throw new InvalidArgumentError('The policy has a kind of state machine that this version does not know: upgrade this node')
   }
   if (origin !== undefined && !isGroupOrigin(origin)) {
