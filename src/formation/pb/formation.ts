@@ -19,6 +19,7 @@ export interface FormationView {
   knowsGroup?: boolean
   hasBacklog?: boolean
   machineVersion?: number
+  isBuiltIn?: boolean
 }
 
 export namespace FormationView {
@@ -98,6 +99,11 @@ export namespace FormationView {
           w.uint32(obj.machineVersion)
         }
 
+        if (obj.isBuiltIn != null) {
+          w.uint32(128)
+          w.bool(obj.isBuiltIn)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -175,6 +181,10 @@ export namespace FormationView {
             }
             case 15: {
               obj.machineVersion = reader.uint32()
+              break
+            }
+            case 16: {
+              obj.isBuiltIn = reader.bool()
               break
             }
             default: {
@@ -305,6 +315,7 @@ export interface Proposal {
   founders: string[]
   commandSet?: number
   machineVersion?: number
+  isBuiltIn?: boolean
 }
 
 export namespace Proposal {
@@ -342,6 +353,11 @@ export namespace Proposal {
         if (obj.machineVersion != null) {
           w.uint32(40)
           w.uint32(obj.machineVersion)
+        }
+
+        if (obj.isBuiltIn != null) {
+          w.uint32(48)
+          w.bool(obj.isBuiltIn)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -382,6 +398,10 @@ export namespace Proposal {
             }
             case 5: {
               obj.machineVersion = reader.uint32()
+              break
+            }
+            case 6: {
+              obj.isBuiltIn = reader.bool()
               break
             }
             default: {

@@ -7416,6 +7416,7 @@ export interface JoinBody {
   byHand: boolean
   commandSet?: number
   machineVersion?: number
+  isBuiltIn?: boolean
 }
 
 export namespace JoinBody {
@@ -7483,6 +7484,11 @@ export namespace JoinBody {
         if (obj.machineVersion != null) {
           w.uint32(88)
           w.uint32(obj.machineVersion)
+        }
+
+        if (obj.isBuiltIn != null) {
+          w.uint32(96)
+          w.bool(obj.isBuiltIn)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7553,6 +7559,10 @@ export namespace JoinBody {
             }
             case 11: {
               obj.machineVersion = reader.uint32()
+              break
+            }
+            case 12: {
+              obj.isBuiltIn = reader.bool()
               break
             }
             default: {
