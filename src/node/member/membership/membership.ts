@@ -16,7 +16,7 @@ import { membershipRecords } from '../../../access/membership-records.js'
 import { allowListOf, policyOf } from '../../../access/policy-edits.js'
 import { isDeleted } from '../../../access/policy.js'
 import { ProvisionalTimer } from '../../merge/provisional-timer.js'
-import { addressesForJoin } from '../../../net/peers/own-join.js'
+import { addressesForJoin, machineOf } from '../../../net/peers/own-join.js'
 import { allMembers, isMember, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { incarnationOf, peerIdOf } from '../../../wire/index.js'
@@ -343,7 +343,7 @@ export class Membership {
       newVoters: () => keepsVotes === true ? undefined : this.#seniority.newVoters(clock.now()),
       onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
       onProgress: detail => { formation.report('membership', detail) }
-    }, { maxVoters, minVoters, replaceMs, removeMs, ...inPool })
+    }, { maxVoters, minVoters, replaceMs, removeMs, ...inPool, isBuiltIn: options.machine === undefined })
   }
 
   #makeJoiner (): Joiner {
@@ -390,17 +390,17 @@ export class Membership {
 
   /** Signs this node's own request to join. */
   async #sign (configurationIndex: number, byHand: boolean): Promise<SignedJoin> {
-    const { group, host: { member: { namespace }, node: { components, commandSet }, options: { role, machineVersion } } } = this
+    const { group, host: { member: { namespace }, node: { components, commandSet }, options } } = this
     return await signJoin(components.privateKey, {
       namespace,
       clusterId: group.clusterId,
       incarnation: incarnationOf(group.self),
-      voter: role === 'voter',
+      voter: options.role === 'voter',
       addresses: addressesForJoin(components.addressManager),
       configurationIndex,
       byHand,
       commandSet,
-      machineVersion
+      ...machineOf(options)
     })
   }
 

@@ -5,7 +5,9 @@ import { warnOfMissedEntries } from './missed-entries.js'
 import { MissingPaths } from './missing-paths.js'
 import { rolloutOf } from './rollout.js'
 import { encodePolicy, provisionalPolicy, withMachineVersion } from '../../../access/policy.js'
+import { withBuiltIn } from '../../../access/built-in-record.js'
 import { NEAREST } from '../../../net/dht/distance.js'
+import { machineOf } from '../../../net/peers/own-join.js'
 import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { Log } from '../../../base/log.js'
@@ -270,14 +272,14 @@ export class NamespaceFormation {
       },
       discovery: peers.candidates,
       onProgress: (phase, detail) => { this.report(phase, detail) }
-    }, { ...formationOptions(options), commandSet: node.commandSet, machineVersion: options.machineVersion, known: options.binding })
+    }, { ...formationOptions(options), commandSet: node.commandSet, ...machineOf(options), known: options.binding })
     if (this.#clusterId !== undefined) formation.setFormed(this.#clusterId)
     return formation
   }
 }
 
 // A node that founds nothing now needs the policy too, because it may have promised to found a group when it ran with other options.
-const COMMON = { provisionalPolicy: encodePolicy(provisionalPolicy), withMachineVersion }
+const COMMON = { provisionalPolicy: encodePolicy(provisionalPolicy), withMachineVersion, withBuiltIn }
 
 /**
  * All founders are voters. So a node that wants to be a learner founds nothing, and if many nodes start at the same time, only as many of
