@@ -15,7 +15,7 @@ export interface TwinsInit {
   /** Whether this node hosts a namespace, and means to go on. */
   readonly isMember: () => boolean
   /** Called when this node must stop. */
-  readonly onLater: (failure: Error) => void
+  readonly onLater: (failure: StoreIdentityError) => void
 }
 
 /**
@@ -57,7 +57,7 @@ export class Twins {
     return greeting
   }
 
-  #failure (start: Buffer): Error {
+  #failure (start: Buffer): StoreIdentityError {
     const since = new Date(start.readUIntBE(0, TIME_BYTES)).toISOString()
     return new StoreIdentityError('This node has stopped, because another process has been running with its peer id ' +
       `${this.init.self.toString()} since ${since}. One of the two has a copy of the other's data directory or private key. ` +

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/async/clock.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { Twins } from '../../net/peers/twins.js'
-import { hasAnyGroup } from '../restore/stored-groups.js'
+import type { StoreIdentityError } from '../../errors.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
 import type { RaftComponents } from '../../net/peers/raft-components.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -45,13 +45,12 @@ export class TwinGuard {
   async #searchTwins (): Promise<void> {
     const node = this.init.running()?.node
     const bootstrap = node?.bootstrap?.()
-    if (node?.store === undefined || bootstrap === undefined) return
+    if (node === undefined || bootstrap === undefined) return
     const dials = Promise.all([bootstrap.identify(), ...bootstrap.ownAddresses.map(async address => await node.dialer?.dialOwn(address))])
-    // Without a group, the node serves nothing until formation has tried the same addresses.
-    if (await hasAnyGroup(node.store)) await untilSettled(systemClock, SEARCH_MS, dials)
+    await untilSettled(systemClock, SEARCH_MS, dials)
   }
 
-  #stop (failure: Error): void {
+  #stop (failure: StoreIdentityError): void {
     const { components: { connectionManager, events }, hosts, ownsConnections, running } = this.init
     this.#failure = failure
     const node = running()?.node
