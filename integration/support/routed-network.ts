@@ -62,9 +62,12 @@ export class RoutedNetwork implements AsyncDisposable {
     }
   }
 
-  async server (name: string): Promise<Host> {
+  /** `bridges`: number of addresses that the machine has before its real one, the same on every machine, as Docker gives them. */
+  async server (name: string, { bridges = 0, subnet = INTERNET } = {}): Promise<Host> {
     const machine = await this.#create()
-    return await this.#host(name, machine, await this.#plugIn(machine))
+    const addresses = Array.from({ length: bridges }, (_, i) => `address add 172.17.${i}.1/24 dev lo\n`)
+    if (bridges > 0) await machine.run(['ip', '-batch', '-'], addresses.join(''))
+    return await this.#host(name, machine, await this.#plugIn(machine, subnet))
   }
 
   async home (name: string, options: HomeOptions = {}): Promise<Host> {
@@ -131,14 +134,14 @@ export class RoutedNetwork implements AsyncDisposable {
   }
 
   /** Connects a namespace to the internet, and returns its address. Packets for private addresses vanish there without a response. */
-  async #plugIn (namespace: Namespace): Promise<string> {
+  async #plugIn (namespace: Namespace, subnet = INTERNET): Promise<string> {
     const number = ++this.#lastNumber
     await this.hub.run(['ip', '-batch', '-'], `link add port${number} type veth peer name eth0 netns ${namespace.pid}\nlink set port${number} master switch up\n`)
     await namespace.run(['ip', '-batch', '-'], [
-      'link set lo up', `address add ${INTERNET}.${number}/24 dev eth0`, 'link set eth0 up',
-      `neighbour add ${INTERNET}.254 lladdr 02:00:00:00:00:fe dev eth0`, `route add default via ${INTERNET}.254`, ''
+      'link set lo up', `address add ${subnet}.${number}/24 dev eth0`, 'link set eth0 up',
+      `neighbour add ${subnet}.254 lladdr 02:00:00:00:00:fe dev eth0`, `route add default via ${subnet}.254`, ''
     ].join('\n'))
-    return `${INTERNET}.${number}`
+    return `${subnet}.${number}`
   }
 
   async #addRouter (machine: Namespace, { forward, subnet = '192.168.1' }: HomeOptions): Promise<string> {

@@ -369,3 +369,33 @@ describe('a peer without an address', () => {
     expect(dialer.lastFailure(peer.toString())).toEqual({ addresses: [], reason: 'no address is known, and the DHT has none: not found', isTaken: false, wasAccepted: false })
   })
 })
+
+describe('the address that has worked', () => {
+  const bridges = Array.from({ length: 30 }, (_, i) => `/ip4/172.${16 + i % 16}.${i}.1/tcp/4001`)
+
+  it('is tried first, also if it is beyond those that a dial takes', async () => {
+    world.store(peer, [...bridges, PRIVATE])
+    dialer.working.set(peer.toString(), multiaddr(PRIVATE))
+    void open()
+    await world.pass(1_000)
+    expect(world.tried().slice(0, 2)).toEqual([PRIVATE, bridges[0]])
+  })
+
+  it('is that of the last dial', async () => {
+    world.store(peer, [PUBLIC, PRIVATE])
+    const opening = open()
+    await world.pass(1_000)
+    world.dials[1].connect()
+    await opening
+    await world.pass()
+    expect(String(dialer.working.of(peer.toString()))).toBe(PRIVATE)
+  })
+
+  it('is the announced one from which the peer has dialled, and never one at a relay', () => {
+    const dialFrom = (address: string): string => {
+      dialer.working.setInbound({ remotePeer: peer, remoteAddr: multiaddr(address) }, [CIRCUIT, ...bridges, PRIVATE].map(each => multiaddr(each)))
+      return String(dialer.working.of(peer.toString()))
+    }
+    expect([CIRCUIT, '/ip4/11.0.0.9/tcp/50000', '/ip4/192.168.1.2/tcp/50000'].map(dialFrom)).toEqual(['undefined', 'undefined', PRIVATE])
+  })
+})
