@@ -34,6 +34,7 @@ export function encodeView (view: PeerView): Uint8Array {
     readyMs: view.readyMs === undefined ? undefined : duration(view.readyMs),
     commandSet: view.commandSet,
     machineVersion: view.machineVersion,
+    isBuiltIn: view.isBuiltIn,
     knowsGroup: view.knowsGroup,
     hasBacklog: view.hasBacklog,
     floor: view.record.floor,
@@ -71,6 +72,7 @@ export function decodeView (bytes: Uint8Array): PeerView {
     readyMs: pb.readyMs,
     ...commandSetField(commandSetOf(pb)),
     ...machineVersionField(pb.machineVersion),
+    ...(pb.isBuiltIn === undefined ? {} : { isBuiltIn: pb.isBuiltIn }),
     ...(pb.knowsGroup === true ? { knowsGroup: true } : {}),
     ...(pb.hasBacklog === true ? { hasBacklog: true } : {}),
     // Copied, because the message may be a view of a socket's buffer.

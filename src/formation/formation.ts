@@ -12,7 +12,7 @@ import { FormationCore } from './pure/core.js'
 import { timingsOf } from './pure/timings.js'
 import { AUTO, FORCE, isFixed, JOIN } from './pure/view.js'
 import { elapsed, names } from './pure/wording.js'
-import { isRefusal } from './refusal.js'
+import { describeKind, describeOtherKind, isOtherKind, isRefusal } from './refusal.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
 import type { Absence, CoreOutcome, Effects, Survey } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
@@ -69,7 +69,8 @@ export class Formation implements AsyncDisposable {
 
   /**
    * Handles a peer's formation message and resolves with the response. Rejects with MalformedFrameError, ProtocolVersionError, BusyError or
-   * ClosedError, and with FormationError if the peer forms by another fixed policy (a different `expect` or other `founders`).
+   * ClosedError, and with FormationError if the peer forms by another fixed policy (a different `expect` or other `founders`), or with
+   * the other kind of state machine.
    */
   async handle (from: string, message: Uint8Array): Promise<Uint8Array> {
     const view = this.#read(message)
@@ -93,6 +94,11 @@ export class Formation implements AsyncDisposable {
         `${this.ports.self.peer} forms ${this.ports.namespace} by "${own}", and ${from} by "${view.policy}": ` +
         'use the same bootstrap.mode, and the same expect or founders, on all nodes'
       )
+    }
+    // A member responds, so that the peer learns of the group.
+    if (this.#formed === undefined && isOtherKind(this.options, view)) {
+      throw new FormationError(`${this.ports.self.peer} joins ${this.ports.namespace} with ${describeKind(this.options.isBuiltIn)}, and ` +
+        `${from} with ${describeKind(view.isBuiltIn)}: give the option "machine" to all nodes, or to none`)
     }
     if (this.#queued >= MAX_QUEUE) {
       throw new BusyError(`Formation of ${this.ports.namespace} has ${MAX_QUEUE} messages waiting: try again later`)
@@ -251,6 +257,7 @@ export class Formation implements AsyncDisposable {
       known: this.options.known,
       commandSet: this.options.commandSet ?? COMMAND_SET,
       machineVersion: this.options.machineVersion,
+      isBuiltIn: this.options.isBuiltIn,
       entries: this.ports.entryPoints,
       silences: this.ports.silences,
       usesDht: this.ports.search !== undefined,
@@ -442,6 +449,7 @@ export class Formation implements AsyncDisposable {
     try {
       const view = this.#read(await this.ports.request(peer, message, options))
       this.ports.silences?.answered(peer)
+      if (isOtherKind(this.options, view)) return this.#meetOtherKind(view)
       await this.#run(core => core.receive(this.#now, peer, view, question))
     } catch (error) {
       if (error instanceof UnknownNamespaceError || isRefusal(error)) this.ports.silences?.answered(peer)
@@ -451,6 +459,11 @@ export class Formation implements AsyncDisposable {
       this.ports.slots.noteResponse(this.ports.clock.now() - askedAt)
       await this.#noteAbsence(peer, question, absence)
     }
+  }
+
+  /** Only a member responds to a node of the other kind. This node can neither join that group, nor found one of the same name. */
+  #meetOtherKind ({ isBuiltIn }: PeerView): void {
+    this.#onBroken?.(new InvalidArgumentError(describeOtherKind(this.ports.namespace, isBuiltIn === true)))
   }
 
   async #noteAbsence (peer: string, question: number, absence: Absence): Promise<void> {
@@ -497,7 +510,8 @@ export class Formation implements AsyncDisposable {
     const { clusterId, founders, policy, machineVersion } = outcome
     // Only `auto` founds a group without knowing the number of nodes, so another group may exist that this node cannot reach.
     const provisional = policy === AUTO
-    const plain = provisional ? this.options.provisionalPolicy : undefined
+    const base = provisional ? this.options.provisionalPolicy : undefined
+    const plain = outcome.isBuiltIn === true ? this.options.withBuiltIn?.(base) : base
     const first = machineVersion === undefined ? plain : this.options.withMachineVersion?.(plain, machineVersion)
     const genesis = genesisEntry(founders, first, outcome.commandSet)
     return { kind: 'founded', clusterId, incarnation, founders, provisional, genesis }

@@ -41,7 +41,8 @@ export async function signJoin (
     configurationIndex: claim.configurationIndex,
     byHand: claim.byHand === true,
     commandSet: claim.commandSet ?? COMMAND_SET,
-    machineVersion: claim.machineVersion
+    machineVersion: claim.machineVersion,
+    isBuiltIn: claim.isBuiltIn
   })
   return { body, publicKey: publicKeyToProtobuf(privateKey.publicKey), signature: await privateKey.sign(signed(body)) }
 }

@@ -1,5 +1,6 @@
 import { commandSetOf } from '../base/command-set.js'
 import { machineVersionOf } from '../base/machine-version.js'
+import { describeOtherKind, isOtherKind } from './refusal.js'
 import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, RemovedError } from '../errors.js'
 import { withHint } from '../wire/command/hints.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
@@ -165,6 +166,9 @@ export class Steward implements AsyncDisposable {
       // Members retry a ProtocolVersionError until the request times out, and the node would never get this advice.
       throw new MembershipError(`peer ${claim.peer} runs a version of raftmesh that is too old for this group: it knows command set ` +
         `${commandSet}, and the group requires ${commandSetOf(status.configuration)}. Upgrade that node, and it joins`)
+    }
+    if (isOtherKind(this.#options, claim)) {
+      throw new MembershipError(describeOtherKind(claim.namespace, claim.isBuiltIn === false))
     }
     const { machineVersion = 0 } = claim
     if (machineVersion < machineVersionOf(status.configuration)) {

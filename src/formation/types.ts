@@ -18,8 +18,12 @@ export interface FormationOptions {
   readonly commandSet?: number | undefined
   /** Highest version of its own state machine that the node's program knows. Absent: 0. */
   readonly machineVersion?: number | undefined
+  /** Whether the node has the built-in state machine. Absent if it does not say so. */
+  readonly isBuiltIn?: boolean | undefined
   /** Returns the policy of a new group that begins with a version above 0. `policy`: the one that it would have otherwise. */
   readonly withMachineVersion?: (policy: string | undefined, version: number) => string
+  /** Returns the policy of a new group that records the built-in state machine. `policy`: the one that it would have otherwise. */
+  readonly withBuiltIn?: (policy: string | undefined) => string
   /** `expect` only: the exact number of founders. */
   readonly expect?: number
   /** `founders` only: peer ids of the founders, sorted. */
@@ -138,6 +142,8 @@ export interface JoinClaim {
   readonly commandSet?: number
   /** Highest version of its own state machine that the node's program knows. Absent: 0. */
   readonly machineVersion?: number | undefined
+  /** Whether the node has the built-in state machine. Absent if it does not say so. */
+  readonly isBuiltIn?: boolean | undefined
 }
 
 /** A signed {@link JoinClaim} as it is sent (`Join` in command.proto). */

@@ -74,7 +74,7 @@ describe('advice', () => {
     ['formation/pure/core.ts', 'attempts to found', 'one node with bootstrap.mode', 'one node with --bootstrap-mode', 'the others with "join"'],
     ['node/member/requests/leaving.ts', 'has no leader', 'leave with force', '"raftmesh leave NS --force" while', 'raftmesh leave NS'],
     ['handle/backlog.ts', 'is overloaded', 'raise timeouts.request', 'raise --timeout', 'at a time, or try again after a pause'],
-    ['node/member/machine-kind.ts', 'has a state machine of its program', 'option "machine"', 'in the program that has', 'in the program that has']
+    ['formation/refusal.ts', 'has a state machine of its program, and', 'option "machine"', 'in the program that has', 'in the program that has']
   ])('of %s about "%s" names what a program, the command line and HTTP have', (path, phrase, program, cli, http) => {
     const message = messageIn(path, phrase)
     expect(message).toContain(program)

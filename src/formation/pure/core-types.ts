@@ -37,6 +37,8 @@ export interface CoreOptions extends FormationTimings {
   readonly commandSet?: number
   /** Highest version of its own state machine that the node's program knows. Absent: 0. */
   readonly machineVersion?: number | undefined
+  /** Whether the node has the built-in state machine. Absent if it does not say so. */
+  readonly isBuiltIn?: boolean | undefined
   /** `expect:n` only: the number of founders. */
   readonly expect?: number
   /** `founders:…` only: peer ids of the founders, sorted. */

@@ -152,6 +152,7 @@ export class FormationCore {
       readyMs: this.#readyAt === undefined ? undefined : at - this.#readyAt,
       ...commandSetField(commandSetOf(this.options)),
       ...machineVersionField(this.options.machineVersion),
+      ...(this.options.isBuiltIn === undefined ? {} : { isBuiltIn: this.options.isBuiltIn }),
       ...(this.#formed === undefined && this.#knowsGroup ? { knowsGroup: true } : {}),
       clusterId: this.#formed
     }
@@ -321,6 +322,7 @@ export class FormationCore {
     if (this.#contacts.alive(at).some(({ view }) => view.clusterId !== undefined || view.knowsGroup === true)) return false
     if (commandSetOf(proposal) > commandSetOf(this.options)) return false
     if ((proposal.machineVersion ?? 0) > (this.options.machineVersion ?? 0)) return false
+    if (proposal.isBuiltIn !== this.#kindField(commandSetOf(proposal)).isBuiltIn) return false
     // Two sets may be proposed at the same time. The set whose first founder has the higher id always yields.
     if (rivalSets(this.#member, this.#contacts.alive(at)).some(rival => rival.founders[0] < proposal.founders[0])) return false
     // A node in `auto` accepts every policy, because a node with a fixed policy knows how many founders there should be.
@@ -360,7 +362,7 @@ export class FormationCore {
     if (this.#ballot.isFounded || isOnDisk) {
       const { founders, policy } = promise
       const versions = { ...commandSetField(commandSetOf(promise)), ...machineVersionField(promise.machineVersion) }
-      this.#outcome = { kind: 'founded', clusterId, founders, policy, ...versions }
+      this.#outcome = { kind: 'founded', clusterId, founders, policy, ...versions, ...(promise.isBuiltIn === true ? { isBuiltIn: true } : {}) }
       // The view contains the cluster id only once storage has it (setFormed). Otherwise joining nodes could wait for a group that was lost
       // in a crash. A founder that crashes before then finds its promise on disk, and the responses of the others lead it to this point
       // again.
@@ -512,9 +514,15 @@ export class FormationCore {
     const known = founders.map(member => member === this.#member ? this.options : this.#founder(member)?.view)
     const commandSet = Math.min(...known.map(node => commandSetOf(node ?? {})))
     const machineVersion = commandSet < NEEDED_SETS.machineVersions ? 0 : Math.min(...known.map(node => node?.machineVersion ?? 0))
-    const proposal = { attempt, policy, founders, ...commandSetField(commandSet), ...machineVersionField(machineVersion) }
+    const versions = { ...commandSetField(commandSet), ...machineVersionField(machineVersion) }
+    const proposal = { attempt, policy, founders, ...versions, ...this.#kindField(commandSet) }
     this.#promise(at, proposal)
     this.#pursue(at, proposal, this.#contacts.alive(at)) // Needed for a single founder, whose set is complete now.
+  }
+
+  /** Returns the field with which a proposal of this command set names this node's kind of state machine. */
+  #kindField (commandSet: number): Pick<Proposal, 'isBuiltIn'> {
+    return this.options.isBuiltIn === true && commandSet >= NEEDED_SETS.builtInKind ? { isBuiltIn: true } : {}
   }
 
   #founderSet (at: number, contacts: readonly Contact[]): FounderSet | undefined {

@@ -15,6 +15,8 @@ export interface Proposal {
   readonly commandSet?: number
   /** The version that the program's own state machine begins with. Absent: 0. */
   readonly machineVersion?: number
+  /** True if the first entry records the built-in state machine. Otherwise absent. */
+  readonly isBuiltIn?: boolean
 }
 
 /** Vote of a founder on the set that it has promised: found the group, or abandon the set. Each founder votes once. */
@@ -49,7 +51,7 @@ export const MAX_ATTEMPT = 1_000_000
 export function sameProposal (a: Proposal | undefined, b: Proposal | undefined): boolean {
   if (a === undefined || b === undefined) return false
   return a.attempt === b.attempt && a.policy === b.policy && a.commandSet === b.commandSet && a.machineVersion === b.machineVersion &&
-    sameList(a.founders, b.founders)
+    a.isBuiltIn === b.isBuiltIn && sameList(a.founders, b.founders)
 }
 
 export function sameList (a: readonly string[], b: readonly string[]): boolean {

@@ -29,6 +29,8 @@ export interface StewardOptions extends HealthOptions {
   readonly relieves?: boolean | undefined
   /** Whether a pool chooses the members. While one of them is down, only the pool gives votes. */
   readonly isPlaced?: boolean | undefined
+  /** Whether the leader has the built-in state machine. It admits no node of the other kind. */
+  readonly isBuiltIn?: boolean | undefined
 }
 
 /** A node that has sent a signed join request. */

@@ -22,6 +22,8 @@ export interface PeerView {
   readonly commandSet?: number
   /** Highest version of its own state machine that the node's program knows. Absent: 0. */
   readonly machineVersion?: number | undefined
+  /** Whether the node has the built-in state machine. Absent if it does not say so. */
+  readonly isBuiltIn?: boolean | undefined
   /** Set once the node is a member of a group. */
   readonly clusterId?: Uint8Array
   /** The node knows that the namespace has a group, although it has not reached it. */

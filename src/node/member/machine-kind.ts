@@ -1,11 +1,16 @@
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { InvalidArgumentError } from '../../errors.js'
+import { InvalidArgumentError, StoreCorruptError } from '../../errors.js'
 import { isSessionCommand, mayHideWrapper, noteJoined, ON_SKIPPED } from '../../machine/exactly-once.js'
 import { WrongMachineError } from '../../machine/wrong-machine.js'
 import { policyOf } from '../../access/policy-edits.js'
+import { withBuiltIn } from '../../access/built-in-record.js'
 import { encodePolicy } from '../../access/policy.js'
+import { isKvSnapshot } from '../../backup/backup.js'
+import { describeOtherKind } from '../../formation/refusal.js'
+import { decodeConfiguration, MAX_POLICY_LENGTH } from '../../raft/configuration.js'
+import { isKvCommand, storedEntries } from '../restore/stored-group.js'
+import type { GroupStorage } from '../../storage/index.js'
 import type { Timer } from '../../base/async/clock.js'
-import type { GroupHandle } from '../../engine/index.js'
 import type { StateMachine } from '../../machine/types.js'
 import type { Configuration } from '../../raft/types.js'
 import type { OwnMachineKind } from '../../access/policy.js'
@@ -17,9 +22,53 @@ const MIGRATION = 'To change that, copy the state into a new namespace: see docs
 
 /** @throws InvalidArgumentError if the group has a state machine of a program, and so cannot be served by the built-in one */
 export function checkBuiltIn (namespace: string, configuration: Configuration): void {
-  if (policyOf(configuration).machine === undefined) return
-  throw new WrongMachineError(`${namespace} has a state machine of its program, and this node has the built-in key-value store. ` +
-    'Nothing is lost: start this node with the option "machine"')
+  if ((policyOf(configuration).machine ?? 'built-in') !== 'built-in') throw new WrongMachineError(describeOtherKind(namespace, false))
+}
+
+/** Returns the policy with the record of the built-in machine, if a leader with that machine should add it. */
+export function recordBuiltIn (configuration: Configuration): string | undefined {
+  if (policyOf(configuration).machine !== undefined || commandSetOf(configuration) < NEEDED_SETS.builtInKind) return undefined
+  const policy = withBuiltIn(configuration.policy)
+  return policy.length <= MAX_POLICY_LENGTH ? policy : undefined
+}
+
+/**
+ * Checks the data of a stored group without a record. Otherwise a node with the wrong machine would apply the log, and record its own kind
+ * for good.
+ *
+ * @throws InvalidArgumentError if the data shows that the group has the other kind
+ */
+export async function checkStoredKind (storage: GroupStorage, isBuiltIn: boolean): Promise<void> {
+  const { namespace, storedConfiguration } = storage
+  if (storedConfiguration === undefined || policyOf(storedConfiguration).machine !== undefined) return
+  const shown = await showsBuiltIn(storage).catch((error: unknown) => {
+    // The group may not need the damaged part, and reports it otherwise.
+    if (!(error instanceof StoreCorruptError)) throw error
+  })
+  if (shown === !isBuiltIn) throw new WrongMachineError(describeOtherKind(namespace, shown))
+}
+
+/** Returns undefined if the data does not show the kind. */
+async function showsBuiltIn (storage: GroupStorage): Promise<boolean | undefined> {
+  const [newest] = storage.snapshots()
+  // Only the built-in machine has checkpoints.
+  if (storage.base?.index !== newest?.meta.index) return true
+  if (newest !== undefined) {
+    for await (const piece of storage.openSnapshot(newest)) return isKvSnapshot(piece)
+    return false
+  }
+  // A program's command may look like a built-in one. But its group has a record from command set 8 on, unless it comes from a backup.
+  let wouldHaveRecord = false
+  for await (const { kind, data } of storedEntries(storage, 1, Infinity)) {
+    if (kind === 'command') {
+      if (!isKvCommand(data)) return false
+      return wouldHaveRecord ? true : undefined
+    }
+    if (kind !== 'config') continue
+    const configuration = decodeConfiguration(data)
+    wouldHaveRecord = commandSetOf(configuration) >= NEEDED_SETS.machineKind && policyOf(configuration).origin === undefined
+  }
+  return undefined
 }
 
 /**
@@ -56,6 +105,7 @@ export class MachineKindGuard {
     this.#configuration = configuration
     this.#isRecorded = machine !== undefined
     if (machine === undefined || machine === this.#kind) return
+    if (machine === 'built-in') throw new WrongMachineError(describeOtherKind(this.namespace, true))
     const [group, own, remedy] = machine === 'plain' ? ['not wrapped', 'is', 'without'] : ['wrapped', 'is not', 'with']
     throw new WrongMachineError(`The state machine of ${this.namespace} is ${group} in ExactlyOnce, and that of this node ${own}. ` +
       `Nothing is lost: start this node ${remedy} the wrapper. ${MIGRATION}`)
@@ -70,8 +120,6 @@ export class MachineKindGuard {
     const isDue = policy.machine === undefined && this.#skipped === 0 && commandSetOf(configuration) >= NEEDED_SETS.machineKind
     return isDue ? encodePolicy({ ...policy, machine: this.#kind }) : undefined
   }
-
-  isDueIn (group: GroupHandle): boolean { return !group.closed && this.record(group.status().configuration) !== undefined }
 
   close (): void {
     this.#timer?.cancel()

@@ -14,7 +14,7 @@ import { ProgressWatch } from './progress-watch.js'
 import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
 import { VoterReadiness } from './voter-readiness.js'
-import { checkBuiltIn } from './machine-kind.js'
+import { checkBuiltIn, checkStoredKind, recordBuiltIn } from './machine-kind.js'
 import { checkProgram } from './requests/machine-version.js'
 import { Membership } from './membership/membership.js'
 import { retentionFor } from './quota-retention.js'
@@ -115,6 +115,7 @@ export class OpenGroup {
     const { member: { namespace }, node, options, kv } = host
     const { keys, timings, snapshots, limits, leaseReads } = options
     let open: OpenGroup | undefined
+    await checkStoredKind(storage, options.machine === undefined)
     const notes = await readComparisonNotes(storage)
     const share = node.scheduler.upkeep(namespace)
     if (share.isOver) await share.turn()
@@ -443,9 +444,10 @@ export class OpenGroup {
 
   #recordMachineKind (): void {
     const { member, editPolicy, machineKind } = this.host
-    if (!member.leading || this.#isRecordingKind || machineKind?.isDueIn(this.group) !== true) return
+    const record = machineKind?.record ?? recordBuiltIn
+    if (!member.leading || this.#isRecordingKind || this.group.closed || record(this.group.status().configuration) === undefined) return
     this.#isRecordingKind = true
-    void editPolicy(this.group, machineKind.record).then(() => { this.#isRecordingKind = false })
+    void editPolicy(this.group, record).then(() => { this.#isRecordingKind = false })
   }
 
   #checkDeleted (): void { if (isDeleted(this.group.status().committedConfiguration.policy)) this.host.onDeleted() }

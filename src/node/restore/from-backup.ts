@@ -1,5 +1,6 @@
 import { fromString } from 'uint8arrays/from-string'
 import { BackupError, DiskFullError, isError, MalformedFrameError } from '../../errors.js'
+import { withBuiltIn } from '../../access/built-in-record.js'
 import { withMachineVersion } from '../../access/policy.js'
 import { isKvSnapshot } from '../../backup/backup.js'
 import { decompressChunk, invalidBackup } from '../../backup/backup-file.js'
@@ -48,7 +49,8 @@ async function found (founding: Founding, storage: GroupStorage, backup: OpenedB
   if (!isClusterId(clusterId)) throw invalidBackup('its cluster id is not in hex')
   const from = { ...backup.manifest, clusterId, index: lastIndex ?? backup.manifest.index }
   const origin = newOrigin(source === storage.namespace ? 'restore' : 'copy', from, now, ended)
-  const configuration = firstConfiguration(self, identity, policy, undefined, origin)
+  const recorded = backup.header.revision === undefined ? policy : withBuiltIn(policy)
+  const configuration = firstConfiguration(self, identity, recorded, undefined, origin)
   if (lastIndex !== undefined) return await foundWithLog(founding, storage, backup, configuration, limits)
   const index = startAbove(backup.manifest.index, time, POSITIONS, now)
   const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }

@@ -92,7 +92,8 @@ export function highestAfter (before: number, data: Uint8Array): number {
 async function hasKv (storage: GroupStorage, { prevIndex, lastIndex, configurations }: InitialState): Promise<boolean> {
   // A command of a program's own state machine may look like one of the KV.
   const { policy } = configurations.at(-1)?.configuration ?? {}
-  if (policy !== undefined && decodePolicy(policy).machine !== undefined) return false
+  const machine = policy === undefined ? undefined : decodePolicy(policy).machine
+  if (machine !== undefined) return machine === 'built-in'
   const [newest] = storage.snapshots()
   if (newest !== undefined) for await (const piece of storage.openSnapshot(newest)) return isKvSnapshot(piece)
   // Only the built-in KV has checkpoints.
@@ -101,7 +102,7 @@ async function hasKv (storage: GroupStorage, { prevIndex, lastIndex, configurati
   return true
 }
 
-function isKvCommand (data: Uint8Array): boolean {
+export function isKvCommand (data: Uint8Array): boolean {
   try {
     for (const command of isBundle(data) ? decodeBundle(data) : [data]) decodeKvCommand(command)
     return true

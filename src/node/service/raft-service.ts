@@ -527,7 +527,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       },
       signJoin: async (group, incarnation) => {
         const host = this.#hosts.get(namespace)
-        return await signOwnJoin(node, namespace, group, incarnation ?? host?.incarnation, host?.options.machineVersion)
+        return await signOwnJoin(node, namespace, group, incarnation ?? host?.incarnation, host?.options)
       },
       onClose: () => {
         this.#clients.delete(client)
