@@ -13,7 +13,7 @@ import type { RaftNode } from '../../src/index.js'
 
 const NS = '/raft/invoices'
 const OPTIONS = { preset: 'local', bootstrap: { mode: 'force' } } as const
-const WHY = /another process has been running with its peer id .* empty data directory/
+const WHY = /another process has been running with the key of .* empty data directory/
 
 const portOf = (node: Pick<RaftNode, 'addresses'>): number => Number(/tcp\/(\d+)/.exec(String(node.addresses()[0]))?.[1])
 const at = (port: number): string => `127.0.0.1:${port}`

@@ -49,13 +49,13 @@ export class RoutedNetwork implements AsyncDisposable {
     return network
   }
 
-  /** Returns why this machine cannot build such a network, or undefined if it can. */
-  static async whyMissing (): Promise<string | undefined> {
-    const programs = await absent(['unshare', 'nsenter', 'setpriv', 'ip', 'tc', 'nft', 'sysctl'])
+  /** Returns why this machine cannot build such a network, or undefined if it can. Only routers need nftables. */
+  static async whyMissing ({ hasRouters = true } = {}): Promise<string | undefined> {
+    const programs = await absent(['unshare', 'nsenter', 'setpriv', 'ip', 'tc', ...hasRouters ? ['nft'] : [], 'sysctl'])
     if (programs.length > 0) return `${programs.join(', ')} not found, of util-linux, iproute2, nftables and procps`
     try {
       await using network = await RoutedNetwork.open()
-      await network.home('probe')
+      await (hasRouters ? network.home('probe') : network.server('probe'))
       return undefined
     } catch (error) {
       return `no network namespaces with nftables: ${(error as Error).message.replaceAll('\n', ' ')}`

@@ -196,6 +196,8 @@ export interface RaftEvents {
    * A write to the data directory has failed, with a StorePoisonedError. All namespaces of the node have stopped, and it can join no other.
    * Stop the node and end the process, so that a supervisor restarts it. If a listener throws or rejects, the process ends.
    *
+   * With a StoreIdentityError, the node has stopped because an earlier process has the same key, as after a copy of a data directory.
+   *
    * If the error has the `code` `RAFTMESH_DATA_DIRECTORY`, the directory is gone. Take backups first: this may be the last copy.
    */
   'failed': CustomEvent<Error>
@@ -346,7 +348,7 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
 
 /** The raft service of a libp2p node: `node.services.raft`. */
 export interface Raft extends TypedEventTarget<RaftEvents> {
-  /** The error of the event `failed`. Undefined while the data directory works. */
+  /** The error of the event `failed`. Undefined while the node works. */
   readonly failure: Error | undefined
   /**
    * Makes this node a member of a namespace such as `/raft/orders`, and returns the handle: see {@link RaftNode.join}.

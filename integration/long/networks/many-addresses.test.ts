@@ -6,7 +6,7 @@ import { PORT, RoutedNetwork } from '../../support/routed-network.js'
 import type { Host } from '../../support/routed-network.js'
 
 const NAMESPACE = '/raft/demo'
-const missing = await RoutedNetwork.whyMissing()
+const missing = await RoutedNetwork.whyMissing({ hasRouters: false })
 
 describe.skipIf(missing !== undefined)(`machines with 30 addresses before the real one${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
   it.each(['founded the group together', 'joined it later'])('find each other without their bootstrap node, if they have %s', async how => {

@@ -132,8 +132,8 @@ export class PeerDialer implements Dialer {
     for (const dial of this.#dialsOf(peer, goals)) this.#end(dial, connection)
   }
 
-  readonly #onIdentify = ({ detail: { connection, listenAddrs } }: Libp2pEvents['peer:identify']): void => {
-    if (connection.direction === 'inbound') this.working.setInbound(connection, listenAddrs)
+  readonly #onIdentify = ({ detail: { peerId, connection, listenAddrs } }: Libp2pEvents['peer:identify']): void => {
+    if (connection.direction === 'inbound') this.working.setInbound(peerId.toString(), connection.remoteAddr, listenAddrs)
   }
 
   constructor (private readonly components: DialComponents, private readonly clock: Clock) {

@@ -59,7 +59,7 @@ export class Twins {
 
   #failure (start: Buffer): StoreIdentityError {
     const since = new Date(start.readUIntBE(0, TIME_BYTES)).toISOString()
-    return new StoreIdentityError('This node has stopped, because another process has been running with its peer id ' +
+    return new StoreIdentityError('This node has stopped, because another process has been running with the key of ' +
       `${this.init.self.toString()} since ${since}. One of the two has a copy of the other's data directory or private key. ` +
       'Start each further node with an empty data directory and a key of its own, and it joins the group')
   }

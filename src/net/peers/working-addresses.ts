@@ -1,7 +1,6 @@
 import { CODE_P2P } from '@multiformats/multiaddr'
 import { dropOldest } from '../../base/drop-oldest.js'
 import { isCircuit } from './addresses.js'
-import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Maximum number of peers kept. */
@@ -27,8 +26,7 @@ export class WorkingAddresses {
   }
 
   /** Notes the announced address of the host from which a peer has dialled this node. */
-  setInbound ({ remotePeer, remoteAddr }: Pick<Connection, 'remoteAddr' | 'remotePeer'>, announced: readonly Multiaddr[]): void {
-    const peer = remotePeer.toString()
+  setInbound (peer: string, remoteAddr: Multiaddr, announced: readonly Multiaddr[]): void {
     const host = hostOf(remoteAddr)
     if (isCircuit(remoteAddr) || host === undefined || host === hostOf(this.of(peer))) return
     const address = announced.find(each => !isCircuit(each) && hostOf(each) === host)

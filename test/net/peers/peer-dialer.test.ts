@@ -393,7 +393,7 @@ describe('the address that has worked', () => {
 
   it('is the announced one from which the peer has dialled, and never one at a relay', () => {
     const dialFrom = (address: string): string => {
-      dialer.working.setInbound({ remotePeer: peer, remoteAddr: multiaddr(address) }, [CIRCUIT, ...bridges, PRIVATE].map(each => multiaddr(each)))
+      dialer.working.setInbound(peer.toString(), multiaddr(address), [CIRCUIT, ...bridges, PRIVATE].map(each => multiaddr(each)))
       return String(dialer.working.of(peer.toString()))
     }
     expect([CIRCUIT, '/ip4/11.0.0.9/tcp/50000', '/ip4/192.168.1.2/tcp/50000'].map(dialFrom)).toEqual(['undefined', 'undefined', PRIVATE])
