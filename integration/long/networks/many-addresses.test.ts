@@ -21,7 +21,8 @@ describe.skipIf(missing !== undefined)(`machines with 30 addresses before the re
 
     const first = hosts.map(start)
     await Promise.all(first.map(async node => await node.until(({ event, state }) => event === 'state' && (state === 'follower' || state === 'leader'))))
-    await vi.waitFor(async () => { expect(await first[1].run('set', NAMESPACE, 'key', 'value', ...key)).toMatchObject({ code: 0 }) }, 30_000)
+    await vi.waitFor(async () => { expect((await first[1].run('members', NAMESPACE, ...key)).out).toMatch('may fail: 1 voter') }, 40_000)
+    expect(await first[2].run('set', NAMESPACE, 'key', 'value', ...key)).toMatchObject({ code: 0 })
     await Promise.all(first.map(async node => { await node.kill() }))
 
     const [b] = hosts.slice(1).map(start)
