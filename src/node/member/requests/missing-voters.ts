@@ -1,4 +1,5 @@
 import { faultTolerance } from '../../../raft/quorum.js'
+import { MAX_ADDRESSES } from '../../../net/peers/peer-record.js'
 import { describeNode } from '../../../net/peers/describe-node.js'
 import { peerPart } from '../../../protocol/group-view.js'
 import { availabilityOf } from './availability.js'
@@ -102,6 +103,9 @@ function holdsAddressesOf ({ node: { addresses, exchange }, peers }: MemberParts
   if (!exchange.isConnected(peer)) return false
   const bare = (address: string): string => address.replace(/\/p2p\/\w+$/, '')
   const held = (exchange.addressesOf(peer) ?? addresses.signedBy(peer) ?? []).map(bare)
-  const former = peers.addressesOf(voter).map(String).filter(address => !address.includes('/p2p-circuit')).map(bare)
+  const known = peers.addressesOf(voter)
+  // A full list may lack the only address that differs.
+  if (known.length >= MAX_ADDRESSES) return false
+  const former = known.map(String).filter(address => !address.includes('/p2p-circuit')).map(bare)
   return former.length > 0 && former.every(address => held.includes(address))
 }
