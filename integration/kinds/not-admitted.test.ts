@@ -70,8 +70,8 @@ it('a node with another kind of machine names that', async () => {
   await (await founder.join(NS, { ...ALONE, machine: new Account(0) })).ready()
   for (const machine of [undefined, new ExactlyOnce(new Account(0))]) {
     const node = await nodes.add('createNode', machine === undefined ? 'kv' : 'wrapped', { logger: keepingWarnings([]) }) as RaftNode
-    const cluster = await node.join(NS, { ...JOINER, role: 'learner', machine })
-    await expect.poll(async () => await whyNotReady(cluster), WAIT).toMatch(/Nothing is lost: start this node/)
+    const joining = node.join(NS, { ...JOINER, role: 'learner', machine })
+    await expect.poll(async () => await joining.then(whyNotReady, String), WAIT).toMatch(/Nothing is lost: start this node/)
   }
 })
 

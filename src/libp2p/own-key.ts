@@ -2,7 +2,7 @@ import type { AbortOptions, MessageStream, PeerId, Upgrader } from '@libp2p/inte
 
 export interface EncryptingComponents {
   readonly peerId: PeerId
-  readonly upgrader: Partial<Pick<Upgrader, 'getConnectionEncrypters'>>
+  readonly upgrader: { readonly getConnectionEncrypters?: Upgrader['getConnectionEncrypters'] | undefined }
 }
 
 /**

@@ -362,7 +362,8 @@ export class FormationCore {
     if (this.#ballot.isFounded || isOnDisk) {
       const { founders, policy } = promise
       const versions = { ...commandSetField(commandSetOf(promise)), ...machineVersionField(promise.machineVersion) }
-      this.#outcome = { kind: 'founded', clusterId, founders, policy, ...versions, ...(promise.isBuiltIn === true ? { isBuiltIn: true } : {}) }
+      const machine = promise.isBuiltIn === true ? { isBuiltIn: true } : {}
+      this.#outcome = { kind: 'founded', clusterId, founders, policy, ...versions, ...machine }
       // The view contains the cluster id only once storage has it (setFormed). Otherwise joining nodes could wait for a group that was lost
       // in a crash. A founder that crashes before then finds its promise on disk, and the responses of the others lead it to this point
       // again.

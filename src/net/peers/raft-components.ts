@@ -10,7 +10,9 @@ export interface RaftComponents {
   readonly privateKey: PrivateKey
   readonly registrar: Registrar
   readonly connectionManager: ConnectionManager
-  readonly upgrader: Pick<Upgrader, 'getStreamMuxers'> & Partial<Pick<Upgrader, 'getConnectionEncrypters'>>
+  readonly upgrader: Pick<Upgrader, 'getStreamMuxers'> & {
+    readonly getConnectionEncrypters?: Upgrader['getConnectionEncrypters'] | undefined
+  }
   readonly addressManager: AddressManager
   readonly peerStore: PeerStore
   readonly contentRouting: ContentRouting
