@@ -61,7 +61,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const listen = parsed.list('listen')
   const announce = parsed.list('announce')
   const { parseBootstrap } = await import('../../net/bootstrap/bootstrap-dialer.js')
-  const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
+  const bootstrap = parseBootstrap(parsed.list('join'))
   const mdns = parsed.flag('mdns')
   await checkListen(bootstrap, listen, mdns)
   const hosted = namespaces.at(0) ?? poolName

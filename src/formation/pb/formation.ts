@@ -19,6 +19,7 @@ export interface FormationView {
   knowsGroup?: boolean
   hasBacklog?: boolean
   machineVersion?: number
+  isBuiltIn?: boolean
   groupWaits?: boolean
 }
 
@@ -99,8 +100,13 @@ export namespace FormationView {
           w.uint32(obj.machineVersion)
         }
 
-        if (obj.groupWaits != null) {
+        if (obj.isBuiltIn != null) {
           w.uint32(128)
+          w.bool(obj.isBuiltIn)
+        }
+
+        if (obj.groupWaits != null) {
+          w.uint32(136)
           w.bool(obj.groupWaits)
         }
 
@@ -184,6 +190,10 @@ export namespace FormationView {
               break
             }
             case 16: {
+              obj.isBuiltIn = reader.bool()
+              break
+            }
+            case 17: {
               obj.groupWaits = reader.bool()
               break
             }
@@ -315,6 +325,7 @@ export interface Proposal {
   founders: string[]
   commandSet?: number
   machineVersion?: number
+  isBuiltIn?: boolean
 }
 
 export namespace Proposal {
@@ -352,6 +363,11 @@ export namespace Proposal {
         if (obj.machineVersion != null) {
           w.uint32(40)
           w.uint32(obj.machineVersion)
+        }
+
+        if (obj.isBuiltIn != null) {
+          w.uint32(48)
+          w.bool(obj.isBuiltIn)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -392,6 +408,10 @@ export namespace Proposal {
             }
             case 5: {
               obj.machineVersion = reader.uint32()
+              break
+            }
+            case 6: {
+              obj.isBuiltIn = reader.bool()
               break
             }
             default: {

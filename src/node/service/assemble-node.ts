@@ -96,7 +96,7 @@ export interface NodeStorage extends Pick<BackupTargetsInit, 'openTarget'> {
 /** The members of the context that the owner of a node provides as they are. */
 type Given = Pick<NodeContext,
   'components' | 'logger' | 'clock' | 'random' | 'newId' | 'deadlines' | 'commandSet' | 'entryPoints' | 'isUnknown' | 'work' | 'pools' |
-  'isOperator' | 'objectionsToStop' | 'makeGuest' | 'bootstrap'>
+  'isOperator' | 'objectionsToStop' | 'makeGuest' | 'bootstrap' | 'checkTwins'>
 
 export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'>, Pick<NodeHealthInit, 'probes'> {
   readonly network: NodeNetwork
@@ -251,7 +251,7 @@ export class AssembledNode {
   #makeAddressBook (store: OrderedStore): AddressBook {
     const { components: { events, peerStore, peerId: self }, network, clock, logger, pools, entryPoints } = this.init
     return new AddressBook({
-      store, peerStore, events, clock, self, keeper: network.addresses, log: logger.forComponent('raft'),
+      store, peerStore, events, clock, self, keeper: network.addresses, working: network.dialer?.working, log: logger.forComponent('raft'),
       storedNamespaces: async () => await storedNamespaces(store),
       otherPeers: async options => {
         // The groups that a node knows of are the directories of its pools.
