@@ -310,6 +310,7 @@ declare module 'raftmesh' {
     readonly configurationIndex: number;
     readonly provisional: boolean;
     readonly otherGroups: readonly OtherGroup[];
+    readonly waitsFor?: string | undefined;
     readonly pendingMerges?: readonly string[] | undefined;
     readonly faultTolerance?: number | undefined;
     readonly faults?: readonly string[] | undefined;
@@ -715,7 +716,7 @@ declare module 'raftmesh' {
     namespaceRate?: number | undefined;
   }
   export interface GatewayOptions {
-    secret?: string | undefined;
+    secret?: string | false | undefined;
     namespaces?: readonly string[] | undefined;
     pools?: readonly string[] | undefined;
     admin?: boolean | undefined;
@@ -1814,7 +1815,9 @@ declare module 'raftmesh' {
     readonly privateKey: PrivateKey;
     readonly registrar: Registrar;
     readonly connectionManager: ConnectionManager;
-    readonly upgrader: Pick<Upgrader, 'getStreamMuxers'>;
+    readonly upgrader: Pick<Upgrader, 'getStreamMuxers'> & {
+      readonly getConnectionEncrypters?: Upgrader['getConnectionEncrypters'] | undefined;
+    };
     readonly addressManager: AddressManager;
     readonly peerStore: PeerStore;
     readonly contentRouting: ContentRouting;
@@ -1901,6 +1904,7 @@ declare module 'raftmesh' {
   }
   export interface RelayOptions {
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
+    open?: boolean | undefined;
     maxCircuits?: number | undefined;
     maxReservations?: number | undefined;
   }

@@ -29,9 +29,3 @@ const ignore = (): void => {}
 export function guardStandardError (): void {
   if (!process.stderr.listeners('error').includes(ignore)) process.stderr.on('error', ignore)
 }
-
-/** Warns of a secret that is long enough, but has only white space. `what` names it, such as "The secret of the gateway". */
-export function warnIfBlank (secret: string | undefined, what: string): void {
-  if (secret?.trim() !== '') return
-  warnOnce('RAFTMESH_BLANK_SECRET', `${what} has only white space, so it is easy to guess: create one with "raftmesh keygen"`)
-}
