@@ -6,7 +6,6 @@ import { EncryptionKeyError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
 import { encryptionKey, JOIN, MAIL, OPTIONAL, PLAIN, Replicas, SHOP, TENANTS, THREE, withMail } from './replicas.js'
-import { keyOption } from '../../src/api/protections.js'
 import type { AnyNode } from './kinds.js'
 import type { Version } from './replicas.js'
 import type { Pool } from '../../src/index.js'
@@ -86,13 +85,14 @@ describe.each(KINDS)('replicas of %s', kind => {
   })
 
   it.each([
-    ['no key', undefined], ['a wrong key', randomBytes(32)], ['a malformed key', 'short']
-  ])('do not get ready after a join of an optional namespace with %s, until it is joined', async (_, wrongKey) => {
+    ['no key', {}, EncryptionKeyError], ['an unset key', { encryptionKey: undefined }, 'encryptionKey is undefined'],
+    ['a wrong key', { encryptionKey: randomBytes(32) }, EncryptionKeyError], ['a malformed key', { encryptionKey: 'short' }, EncryptionKeyError]
+  ])('do not get ready after a join of an optional namespace with %s, until it is joined', async (_, key, error) => {
     await using nodes = await Nodes.create()
     await (await nodes.add('createNode', 'old')).join(MAIL, { encryptionKey, ...ALONE })
     const node = await nodes.add(kind, 'new')
     await (await node.join(SHOP, ALONE)).set('a', '1')
-    await expect(node.join(MAIL, { ...JOIN, ...keyOption(wrongKey), optional: true })).rejects.toThrow(EncryptionKeyError)
+    await expect(node.join(MAIL, { bootstrap: JOIN.bootstrap, ...key, optional: true })).rejects.toThrow(error)
     expect(node.isReady()).toBe(false)
     await node.join(MAIL, { ...JOIN, optional: true })
     await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)

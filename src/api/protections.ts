@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from '../errors.js'
+import { MissingKeyError } from '../base/request-errors.js'
 
 /** The options whose absence means no encryption, or other rights. */
 const PROTECTIONS = ['encryptionKey', 'accessToken', 'operatorToken']
@@ -12,7 +12,7 @@ export function checkProtections (options: unknown): void {
   if (typeof options !== 'object' || options === null) return
   const unset = PROTECTIONS.find(name => name in options && Reflect.get(options, name) === undefined)
   if (unset === undefined) return
-  throw new InvalidArgumentError(`${unset} is undefined: check that its variable or setting is set. To use none, leave the option out`)
+  throw new MissingKeyError(`${unset} is undefined: check that its variable or setting is set. To use none, leave the option out`)
 }
 
 /** Returns the option `encryptionKey`, or no option if there is no key. */

@@ -1,5 +1,5 @@
 /** Errors on the path of a request that are no part of the API. A subclass has the name of the public class that it extends. */
-import { ClosedError, NoLeaderError, RaftMeshError, UnavailableError } from '../errors.js'
+import { ClosedError, InvalidArgumentError, NoLeaderError, RaftMeshError, UnavailableError } from '../errors.js'
 import type { Outcome } from '../errors.js'
 
 /**
@@ -15,6 +15,9 @@ export class RequestLostError extends RaftMeshError {
     this.outcome = sent ? 'unknown' : 'refused'
   }
 }
+
+/** A key or a token is undefined, or a namespace lacks the key that it needs on this node. */
+export class MissingKeyError extends InvalidArgumentError { static override readonly name: string = 'InvalidArgumentError' }
 
 /** No stream to the peer could be opened. Unlike a plain UnavailableError, it is no response of the peer. */
 export class UnreachableError extends UnavailableError { static override readonly name: string = 'UnavailableError' }

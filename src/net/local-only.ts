@@ -1,5 +1,5 @@
 import { leadsElsewhere } from '../libp2p/this-machine.js'
-import { InvalidArgumentError } from '../errors.js'
+import { MissingKeyError } from '../base/request-errors.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** The options by which a node reaches other nodes, or is reached. */
@@ -25,7 +25,7 @@ export function furtherReach ({ listen = [], announce = [], bootstrap = [], mdns
  */
 export function checkLocalOnly (name: string, reach: string | undefined, option: 'admission' | 'directory.admission' = 'admission'): void {
   if (reach === undefined) return
-  throw new InvalidArgumentError(`${name} has no key, so it serves only this machine, but this node ${reach}. ` +
+  throw new MissingKeyError(`${name} has no key, so it serves only this machine, but this node ${reach}. ` +
     'Give all its members and clients an encryptionKey ("raftmesh keygen" makes one), ' +
     `or set ${option}: 'open', which lets everybody who can connect read and write it. ` +
     `A group that runs without a key needs ${option}: 'open' for a rolling upgrade, because a key can only be added on all nodes together`)

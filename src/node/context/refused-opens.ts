@@ -1,3 +1,4 @@
+import { MissingKeyError } from '../../base/request-errors.js'
 import { isRefusal } from '../../formation/refusal.js'
 
 /**
@@ -14,6 +15,6 @@ export class RefusedOpens {
 
   /** Call it with the error of each open that has failed. */
   note (name: string, isOptional: boolean, error: unknown): void {
-    if (isOptional && isRefusal(error)) this.#names.add(name)
+    if (isOptional && (isRefusal(error) || error instanceof MissingKeyError)) this.#names.add(name)
   }
 }

@@ -384,7 +384,6 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: ' +
         `give raft() or createNode() one, or use client('${namespace}')`)
     }
-    if (resolved.isLocalOnly === true) checkLocalOnly(namespace, this.#furtherReach)
     if (resolved.backups !== undefined) checkBackupTarget(resolved.backups, store.dataDir)
     if (this.#hosts.has(namespace)) {
       throw new InvalidArgumentError(`This node hosts ${namespace} already: ` +
@@ -456,7 +455,9 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
 
   #resolveJoin (namespace: string, options: JoinOptions | undefined): ReturnType<typeof resolveJoinOptions> {
     try {
-      return resolveJoinOptions(options)
+      const resolved = resolveJoinOptions(options)
+      if (resolved.isLocalOnly === true && this.running?.store !== undefined) checkLocalOnly(namespace, this.#furtherReach)
+      return resolved
     } catch (error) {
       this.#refused.note(namespace, options?.optional === true, error)
       throw error
