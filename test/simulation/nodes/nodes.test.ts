@@ -84,6 +84,8 @@ function loseConfiguration (): void {
   const triangle = new Triangle()
   const { leader, between, cutOff, world } = triangle
   const group = hostOf(leader).group as GroupHandle
+  // Otherwise the next leader adds that record, and its configuration hides the lost one.
+  triangle.until('the group has recorded its machine', () => group.status().committedConfiguration.policy?.includes('built-in') === true)
   triangle.await('the leader commits in its term', async () => await hostOf(leader).cluster.set('k', 'old'))
   for (const other of [between, cutOff]) triangle.cut(leader, other, true)
   const change = group.changeMembers([{ op: 'add-learner', member: (hostOf(cutOff).group as GroupHandle).self }]).catch((error: Error) => error)
