@@ -23,7 +23,7 @@ describe('a key or a token that is undefined', () => {
     for (const call of [() => node.join(NS, UNSET), () => node.pool(POOL, UNSET), () => node.pool(POOL, { namespaces: UNSET })]) {
       await expect(call()).rejects.toThrow('encryptionKey is undefined')
     }
-    for (const name of ['encryptionKey', 'accessToken', 'operatorToken']) {
+    for (const name of ['encryptionKey', 'accessToken', 'operatorToken', 'peers']) {
       expect(() => node.client(NS, { [name]: undefined })).toThrow(`${name} is undefined`)
     }
     const pool = await node.pool(POOL, { replicas: 1, directory: ALONE })

@@ -1,10 +1,10 @@
 import { MissingKeyError } from '../base/request-errors.js'
 
-/** The options whose absence means no encryption, or other rights. */
-const PROTECTIONS = ['encryptionKey', 'accessToken', 'operatorToken']
+/** The options whose absence means no encryption, other rights, or trust in every peer. */
+const PROTECTIONS = ['encryptionKey', 'accessToken', 'operatorToken', 'peers']
 
 /**
- * Refuses a key or a token that is present and undefined, as an unset variable is.
+ * Refuses such an option if it is present and undefined, as an unset variable is.
  *
  * @throws InvalidArgumentError
  */

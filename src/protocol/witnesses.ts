@@ -85,7 +85,8 @@ export function factsIn (message: GroupFactsMessage): GroupFacts {
 }
 
 /** Returns the part of a response that decides which of two groups waits. */
-export function precedenceOf ({ founded, restoredAt, waitsFor, conflicts = [], outlived = [] }: GroupFacts): GroupFactsMessage['precedence'] {
+export function precedenceOf (facts: GroupFacts): GroupFactsMessage['precedence'] {
+  const { founded, restoredAt, waitsFor, conflicts = [], outlived = [] } = facts
   if (founded === undefined) return undefined
   const wait = { waitsFor: waitsFor?.clusterId, waitsToMerge: waitsFor?.toMerge === true }
   return { founded, restoredAt, ...wait, conflicts: [...conflicts], outlived: [...outlived] }

@@ -45,7 +45,7 @@ it('gives each class of error its meaning', () => {
       "repeats none, away, absent, holds: HandleClosed",
       "repeats none, away, member, transient, holds: CutOff NotMember",
       "repeats none, stranger, absent, holds: NamespaceDeleted",
-      "repeats none, works, member: InvalidArgument InvalidNamespace InvalidValue LeaseNotFound Membership NotAuthorized QuotaExceeded Removed StorePermission TooLarge",
+      "repeats none, works, member: InvalidArgument InvalidNamespace InvalidValue LeaseNotFound Membership MissingKey NotAuthorized QuotaExceeded Removed StorePermission TooLarge",
       "repeats reads, works, member: DiskFull",
     ]
   `)

@@ -59,7 +59,9 @@ export function problemsOf (stats: ClusterStats): string[] {
   ].filter(problem => typeof problem === 'string')
 }
 
-interface Health extends Backlogs, Quarantined { namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats }
+interface Health extends Backlogs, Quarantined {
+  namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats
+}
 
 function failedJoins ({ greeting }: ReachedNode): Health[] {
   return Object.entries(greeting?.failedJoins ?? {})

@@ -25,6 +25,7 @@ it('names the cause of a failed look, and not the time that was left for it', as
     formation: {},
     node: { clock: new ManualClock() },
     options: { requestMs: 1_000 },
+    access: {},
     reads: { readIndex: async () => { throw errorFromWire('NoLeaderError', 'a read in /raft/t gave up after 1 ms: /raft/t has no leader') } }
   } as unknown as Parameters<typeof whenReady>[0]
   await expect(whenReady(parts, { timeoutMs: 0 })).rejects.toThrow(/ is not ready on this node after 0 ms: \/raft\/t has no leader$/)
