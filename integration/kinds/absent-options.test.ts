@@ -29,6 +29,7 @@ describe.each(['createNode', 'spawnNode'] as const)('%s', kind => {
     'set': async handle => await handle.set('k', 'new', { version: undefined }),
     'setJson': async handle => await handle.setJson('k', 1, { version: undefined }),
     'delete': async handle => await handle.delete('k', { version: undefined }),
+    'purge': async handle => await handle.queue('jobs').purge({ states: undefined }),
     'deleteRange to': async handle => await handle.deleteRange({ from: 'a', to: undefined }),
     'deleteRange from': async handle => await handle.txn({ then: [{ type: 'deleteRange', from: undefined, to: 'z' }] }),
     'compare': async handle => await handle.txn({ compare: undefined, then: [WRITE] }),

@@ -148,3 +148,20 @@ it('a connection through a relay on this machine is remote', async () => {
   expect(await stranger.client(OTHER, { peers, encryptionKey }).getText('a')).toBe('b')
   await expect(stranger.client(NS, { peers }).get('a')).rejects.toThrow(ONLY_HERE)
 })
+
+it('an admission function without a key also decides about clients on other machines', async () => {
+  const { start } = await machines()
+  const member = await start('member')
+  const [friend, stranger, joiner] = await Promise.all(['friend', 'stranger', 'joiner'].map(async name => await start(name, { bootstrap: member.addresses() })))
+  const admission = async ({ peer }: { peer: string }): Promise<boolean> => peer !== stranger.peerId.toString()
+  const cluster = await member.join(NS, { ...ALONE, admission })
+  await cluster.set('secret', 'tea')
+
+  await expect(stranger.client(NS).get('secret')).rejects.toMatchObject({ name: 'NotAuthorizedError' })
+  await expect(stranger.client(NS).set('secret', 'coffee')).rejects.toMatchObject({ name: 'NotAuthorizedError' })
+  await friend.client(NS).set('by friend', 'x')
+  await (await joiner.join(NS, { ...JOIN, admission })).set('by joiner', 'x')
+  await cluster.setRole(stranger.peerId, 'read', { prefix: 'by ' })
+  expect(await stranger.client(NS).keys({ prefix: 'by ' })).toEqual(['by friend', 'by joiner'])
+  expect(await cluster.getText('secret')).toBe('tea')
+})

@@ -23,6 +23,8 @@ describe('a key or a token that is undefined', () => {
     for (const call of [() => node.join(NS, UNSET), () => node.pool(POOL, UNSET), () => node.pool(POOL, { namespaces: UNSET })]) {
       await expect(call()).rejects.toThrow('encryptionKey is undefined')
     }
+    await expect(node.join(NS, { admission: undefined })).rejects.toThrow('admission is undefined')
+    await expect(node.pool('/raft/unset', { directory: { admission: undefined } })).rejects.toThrow('admission is undefined')
     for (const name of ['encryptionKey', 'accessToken', 'operatorToken', 'peers']) {
       expect(() => node.client(NS, { [name]: undefined })).toThrow(`${name} is undefined`)
     }

@@ -4,6 +4,7 @@ import { LogLimit, PolicyOp } from '../wire/index.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
 import { atLeast, bestRole, decodePolicy, denyingRule, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
 import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
+import { RemoteClients } from './remote-clients.js'
 import { describeBypass, isLimited } from './role-bypass.js'
 import { prefixAround, recipeOf, ruleAdvice, scopeAdvice } from './scopes.js'
 import { expiryOf, principalOf } from './tokens.js'
@@ -24,6 +25,8 @@ export interface AccessPorts {
   /** Peer id of this node. */
   readonly self: string
   readonly options: Pick<ResolvedJoinOptions, 'admission' | 'isLocalOnly' | 'keys' | 'poolRights'>
+  /** Returns whether a peer is connected from another machine. Absent: none is. */
+  readonly isElsewhere?: (peer: string) => boolean
   readonly clock: Clock
   readonly log: (message: string, ...details: unknown[]) => void
 }
@@ -52,11 +55,16 @@ export class Access {
   readonly #logged: LogLimit
   /** Set for a namespace of a pool. */
   readonly #pooled: PooledPolicy | undefined
+  /** Set if an admission function is all that protects the namespace. */
+  readonly #remote: RemoteClients | undefined
 
   constructor (private readonly ports: AccessPorts) {
     this.#logged = new LogLimit(ports.clock, LOG_MS, MAX_LOGGED)
-    const { poolRights } = ports.options
+    const { admission, keys, poolRights } = ports.options
     this.#pooled = poolRights === undefined ? undefined : new PooledPolicy(poolRights)
+    this.#remote = typeof admission !== 'function' || keys !== undefined || poolRights !== undefined
+      ? undefined
+      : new RemoteClients(ports.clock, async (peer, signal) => await isAdmitted(admission, { peer, voter: false, addresses: [] }, signal))
   }
 
   get isProvisional (): boolean { return this.#policy?.provisional === true }
@@ -352,7 +360,14 @@ export class Access {
    * The role of a peer without a rule. With an allow-list, others get none: it would be of little use if everybody could write. A token
    * without a rule was revoked, or never existed.
    */
-  #default (peer: string): Role { return isToken(peer) || (this.isAllowList && !this.isAuthorized(peer)) ? 'none' : 'write' }
+  #default (peer: string): Role {
+    return isToken(peer) || (this.isAllowList ? !this.isAuthorized(peer) : this.#admitsClient(peer) !== true) ? 'none' : 'write'
+  }
+
+  /** Returns undefined while the admission function has not answered. */
+  #admitsClient (peer: string): boolean | undefined {
+    return this.#remote === undefined || this.ports.isElsewhere?.(peer) !== true || this.#remote.isAdmitted(peer)
+  }
 
   /** Names the scopes of all rights that a request lacks, so that the caller does not find them one refusal at a time. */
   #advice (peer: string, needs: readonly RequiredRight[]): string {
@@ -377,9 +392,15 @@ export class Access {
         `and the token has ${has}. Use a token with more rights${advice}`)
     }
     const { namespace, options: { poolRights } } = this.ports
+    if (this.#admitsClient(peer) === undefined) {
+      throw new UnavailableError(`The admission function of ${namespace} has not decided about peer ${peer} yet: try again`)
+    }
+    // A role in the directory would count for all namespaces of the pool.
+    const isLimitedHere = poolRights?.isBanned(peer) === false && this.#policy?.roles.some(rule => rule.peer === peer) === true
     if (poolRights !== undefined && !atLeast(poolRights.roleOf(peer), wanted)) {
       this.#checkRulesKnown()
-      throw this.#refusal(peer, wanted, `Peer ${peer} may not ${what} in ${namespace}: ${this.#poolAdvice(peer, wanted)}`)
+      const advice = this.#poolAdvice(peer, wanted)
+      if (!isLimitedHere) throw this.#refusal(peer, wanted, `Peer ${peer} may not ${what} in ${namespace}: ${advice}`)
     }
     const where = key.byteLength === 0 ? '' : ', with { prefix } for some keys only'
     const message = `Peer ${peer} may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, and it has ${has}. ` +

@@ -194,7 +194,8 @@ export interface JoinOptions extends AbortOptions {
    * - `key`: every node that has the key. Default with an `encryptionKey`.
    * - `allow-list`: only peers that were authorized with `cluster.authorize`. The list is stored in the group. Once a leader with this
    *   option has created it, it applies whatever other members have as their option.
-   * - A function that decides. The leader calls it, so set it alike on all members.
+   * - A function that decides. The leader calls it, so set it alike on all members. Without an `encryptionKey`, members also call it
+   *   for each client on another machine, with `voter: false`. A client that it refuses has only the rights of its roles.
    */
   admission?: 'open' | 'key' | 'allow-list' | AdmissionFunction | undefined
   /** Encrypts the data on this node's disk as well. Needs an `encryptionKey`. Default: true with a key. */

@@ -39,6 +39,7 @@ export function checkCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): void 
   const hasSecret = !lacks('secret-file') || (env['RAFTMESH_SECRET'] ?? '') !== ''
   const checks: Array<[variables: string[], isMissing: boolean, effect: string]> = [
     [['RAFTMESH_KEY_FILE'], lacks('key-file'), 'no encryption key would be used'],
+    [['RAFTMESH_ADMISSION'], lacks('admission') && !lacks('key-file'), 'every peer with the key could join'],
     [['RAFTMESH_TOKEN_FILE'], lacks('token-file'), 'no operator token would be used'],
     [['RAFTMESH_SECRET', 'RAFTMESH_SECRET_FILE'], hasHttp && !hasSecret, 'the HTTP API would have no secret'],
     [['RAFTMESH_METRICS_SECRET_FILE'], hasMetrics && lacks('metrics-secret-file'), 'scrapers would need no secret'],

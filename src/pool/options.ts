@@ -43,6 +43,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   checkOptions(options, known, 'the options of pool')
   checkProtections(options)
   checkOptions(options.directory, ['bootstrap', 'admission', 'preset', 'timeouts', 'clusterId'], 'the option directory')
+  checkProtections(options.directory)
   // A function would only keep a node from being a member. As a client of the directory, it could still host and create.
   checkOneOf(options.directory?.admission, ['open', 'key', 'allow-list'], 'open', 'directory.admission')
   const { replicas, zone, namespaces = {} } = options

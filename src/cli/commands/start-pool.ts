@@ -50,7 +50,7 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
     repairAfter: parsed.number('repair-after'),
     ...keyOption(encryptionKey),
     backups,
-    directory: { bootstrap, admission, preset, timeouts, clusterId: parsed.text('pool-cluster') },
+    directory: { bootstrap, ...admission && { admission }, preset, timeouts, clusterId: parsed.text('pool-cluster') },
     namespaces: { preset, timeouts, snapshots }
   }
   const { resolvePoolOptions } = await import('../../pool/options.js')

@@ -211,7 +211,7 @@ export function joinOptions (parsed: Parsed): JoinOptions {
       trailing: parsed.number('snapshot-trailing'),
       retain: parsed.number('snapshot-retain')
     },
-    admission: parsed.text('admission') as JoinOptions['admission'],
+    ...parsed.text('admission') === undefined ? {} : { admission: parsed.text('admission') as JoinOptions['admission'] },
     maxVoters: parsed.number('max-voters'),
     minVoters: parsed.number('min-voters'),
     role: parsed.flag('learner') ? 'learner' : 'voter',

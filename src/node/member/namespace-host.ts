@@ -161,7 +161,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
         member.wake()
       }
     })
-    const access = this.access = new Access({ namespace, self: node.self.toString(), options, clock, log })
+    const access = this.access = new Access({
+      namespace, self: node.self.toString(), options, clock, log, isElsewhere: peer => node.exchange.excludes(peer, { isLocalOnly: true })
+    })
     const peers = this.peers = new NamespacePeers({
       member, node, options,
       onDeletion: peer => { this.membership?.heardOfDeletion(peer) },

@@ -4,6 +4,6 @@ import type { Queue, QueueItemStatus } from './queue.js'
 export async function purgeStates (
   queue: Queue, states: ReadonlyArray<QueueItemStatus['state']> | undefined, signal: AbortSignal
 ): Promise<number> {
-  const unfinished = await queue.purge({ states: states?.filter(state => state !== 'done'), signal })
+  const unfinished = await queue.purge({ ...states && { states: states.filter(state => state !== 'done') }, signal })
   return unfinished + (states?.includes('done') === true ? await queue.finished.purge({ signal }) : 0)
 }

@@ -9,6 +9,7 @@ import { decodeLinkCounts, hasTies } from '../../machine/kv/rules/queue-link-row
 import { decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { InvalidArgumentError, MembershipError, QuotaExceededError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, viewBytes } from '../../base/arguments.js'
+import { checkConditions } from '../../base/conditions.js'
 import { checkList } from '../../base/list-limits.js'
 import { warnOnce } from '../../base/warn.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
@@ -457,6 +458,7 @@ export class Queue {
    */
   async purge (options: PurgeOptions = {}): Promise<number> {
     checkOptions(options, ['states', ...WRITE], 'the options of purge')
+    checkConditions(options, ['states'], 'purge')
     const { states = ['ready', 'delayed'], ...write } = options
     if (!Array.isArray(states as unknown)) throw new InvalidArgumentError(`states must be an array, got ${describe(states)}`)
     return await inSteps(`The purge of queue ${this.name}`, async tally => await this.#purge(tally, states.map(checkState), write))
