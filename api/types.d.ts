@@ -311,6 +311,7 @@ declare module 'raftmesh' {
     readonly provisional: boolean;
     readonly otherGroups: readonly OtherGroup[];
     readonly waitsFor?: string | undefined;
+    readonly hasGivenWay?: true | undefined;
     readonly pendingMerges?: readonly string[] | undefined;
     readonly faultTolerance?: number | undefined;
     readonly faults?: readonly string[] | undefined;

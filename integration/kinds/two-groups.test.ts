@@ -104,15 +104,28 @@ describe('two provisional groups', () => {
     expect([old, young].map(({ cluster }) => [cluster.clusterId, cluster.stats().pendingMerges])).toEqual([[old.id, undefined], [young.id, undefined]])
   })
 
+  it.each(['ttl', 'lease'])('do not merge if the group that would stay has the same value with a %s', async how => {
+    await using nodes = await Nodes.create()
+    const groups = [await startGroup(nodes, 'createNode', 'left', AUTO), await startGroup(nodes, 'createNode', 'right', AUTO)]
+    const [stays, gives] = groups.toSorted((a, b) => a.id < b.id ? -1 : 1)
+    await gives.cluster.set('plan', 'pro')
+    await stays.cluster.set('plan', 'pro', how === 'ttl' ? { ttl: '1h' } : { lease: (await stays.cluster.lease({ ttl: '1h' })).id })
+    const details: string[] = []
+    stays.cluster.addEventListener('formation', ({ detail }) => { details.push(detail.detail) })
+    connect(stays, gives)
+    await vi.waitFor(() => { expect(details.join()).toContain('different values for "plan"') }, WAIT)
+  })
+
   it('merge if their common keys have the same values, also if a role shuts out other peers', async () => {
     await using nodes = await Nodes.create()
     const groups = await provisionalPair(nodes, { admission: () => true }, async ({ cluster }, side) => {
       await cluster.setRole('*', 'none')
+      await cluster.set('code', '1234', { ttl: '1h' })
       await cluster.config('shop').create('colour', 'red', { metadata: { author: side } })
       await cluster.batch([{ type: 'set', key: 'both', value: 'same' }, { type: 'set', key: side, value: side }])
     })
     await merged(groups)
-    expect(await groups[0].cluster.keys()).toEqual(['both', 'left', 'right'])
+    expect(await groups[0].cluster.keys()).toEqual(['both', 'code', 'left', 'right'])
     await vi.waitFor(async () => { expect((await groups[0].run('status')).text).not.toContain('another group') }, WAIT)
     expect((await groups[0].run('status')).text).not.toContain('quarantine')
   })
@@ -130,4 +143,18 @@ describe('two provisional groups', () => {
     await vi.waitFor(async () => { expect((await stays.run('status')).code).toBe(0) }, WAIT)
     expect(await stays.cluster.keys()).toEqual(['order/1'])
   })
+})
+
+it('two provisional pools with different tenants become one', async () => {
+  await using nodes = await Nodes.create()
+  const sides = await Promise.all(['anna', 'ben'].map(async tenant => {
+    const node = await nodes.add('createNode', tenant, { bootstrap: [] })
+    const pool = await node.pool(NS, { encryptionKey, replicas: 1, directory: { preset: 'local', bootstrap: AUTO.bootstrap } })
+    await (await pool.open(tenant)).set('name', tenant)
+    return { node, pool }
+  }))
+  sides[0].node.client('/raft/none', { peers: sides[1].node.addresses() }).get('a').catch(() => {})
+  await vi.waitFor(() => { expect(sides.map(({ node }) => node.raft.joined(NS)?.members().length)).toEqual([2, 2]) }, WAIT)
+  expect(await (await sides[0].pool.client('ben')).getText('name')).toBe('ben')
+  expect(await sides[0].node.raft.joined(NS)?.keys({ prefix: '\0merged/' })).toEqual([])
 })

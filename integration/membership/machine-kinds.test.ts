@@ -57,8 +57,10 @@ describe('the record of the built-in machine', () => {
   it('is in the first entry of a new group, and clients do not get it', async () => {
     await using nodes = await LocalNodes.start(['a', 'b'])
     const clusters = await Promise.all(nodes.all.map(async node => await node.join(NS, TWO)))
+    // The first configuration that a founder has open.
+    await vi.waitFor(() => { expect(groupOf(clusters[0])).toBeDefined() }, { timeout: 20_000, interval: 1 })
+    expect(recordOf(clusters[0])).toBe('built-in')
     await clusters[0].set('key', 'value')
-    expect([recordOf(clusters[0]), groupOf(clusters[0]).status().configurationIndex]).toEqual(['built-in', 1])
     expect(JSON.stringify(await nodes.all[0].client(NS).policy())).not.toContain('built-in')
   })
 

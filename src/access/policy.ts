@@ -325,8 +325,9 @@ function readMerge (value: unknown): MergeFacts {
 }
 
 function isWait (value: unknown): boolean {
-  const { clusterId, voters, toMerge = true } = Object(value) as Record<string, unknown>
-  return isClusterId(clusterId) && Array.isArray(voters) && voters.every(voter => typeof voter === 'string') && toMerge === true
+  const { clusterId, voters, toMerge = true, silentSince = 0 } = Object(value) as Record<string, unknown>
+  return isClusterId(clusterId) && Array.isArray(voters) && voters.every(voter => typeof voter === 'string') &&
+    toMerge === true && typeof silentSince === 'number'
 }
 
 function checkedPeer (peer: unknown): string {

@@ -23,6 +23,8 @@ export interface PoolHooks {
   readonly poolSettings?: () => object
   /** For the directory of a pool: selects the rows that may use the reserve of the disks. */
   readonly isBookkeeping?: BookkeepingTest
+  /** For the directory of a pool: the key of a row that each directory derives for itself. A merge leaves out that of the other one. */
+  readonly derivedKey?: string
 }
 
 export type BookkeepingTest = (key: Uint8Array, value: Uint8Array) => boolean

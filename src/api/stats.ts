@@ -76,6 +76,8 @@ export interface ClusterStats {
    * this group serves.
    */
   readonly waitsFor?: string | undefined
+  /** This group has given way to the one in `waitsFor`, and never serves again. Its nodes move once that group has its data. */
+  readonly hasGivenWay?: true | undefined
   /**
    * Cluster ids of groups that are about to merge into this one. Until they have, this group cannot merge into another one. If such a group
    * is lost for good, call `cancelMerge`. Absent if there are none.

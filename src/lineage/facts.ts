@@ -8,6 +8,8 @@ export interface Wait {
   readonly voters: readonly string[]
   /** This group has stopped writing so that the other one can look for conflicts, and then take over its state. */
   readonly toMerge?: true
+  /** Time since which the other group has given no sign, in ms since 1970. A program may restart before a minute is over. */
+  readonly silentSince?: number
 }
 
 /** The decisions about other groups that a group has committed in its policy. All ids are cluster ids in hex. */

@@ -1,6 +1,7 @@
 import { ConflictError, NamespaceDeletedError, RaftMeshError } from '../errors.js'
 import { withHooks } from '../api/pool-hooks.js'
 import { isBookkeeping } from './bookkeeping.js'
+import { RULES } from './rules.js'
 import { timeLimit } from '../base/async/signals.js'
 import { ROLE } from './identity.js'
 import { loop } from './loop.js'
@@ -100,7 +101,7 @@ export class DirectoryMember {
   async #join (how: JoinOptions, role: string): Promise<void> {
     const { ports: { raft }, identity } = this
     await this.memory.set(ROLE, role)
-    const hooks = withHooks({ binding: identity, keepsVotes: true, isBookkeeping })
+    const hooks = withHooks({ binding: identity, keepsVotes: true, isBookkeeping, derivedKey: RULES })
     const cluster = this.#cluster = await raft.join(this.pool, { ...this.options, ...how, ...hooks })
     let seen: string | undefined
     const look = (): void => {

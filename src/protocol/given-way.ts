@@ -9,6 +9,6 @@ export function waitText (namespace: string, waitsFor: string): string {
 /** Returns the error for a request to a group that waits for another one, or else to one that has retired into another one. */
 export function givenWayError (namespace: string, waitsFor: string | undefined): UnavailableError {
   return new UnavailableError(waitsFor === undefined
-    ? `${namespace} is being taken over by another group of its name: try again in a moment`
+    ? `${namespace} is being taken over by another group of its name: try again in a moment. If this lasts, see "raftmesh status"`
     : waitText(namespace, waitsFor))
 }

@@ -22,7 +22,7 @@ async function firstAndLast (leader: string | undefined, work: WorkReading): Pro
       ...emptyStats(namespace, 'follower'), leader, optional: true, faultTolerance: 1, backups: { state: 'current' },
       quota: { limits: { keys: 10 }, usage: { bytes: 1, keys: 1 } }
     }
-    const internals = { readWork: async () => work, whyBehind: () => undefined }
+    const internals = { readWork: async () => work, whyBehind: () => undefined, isWaiting: () => false }
     return { namespace, stats: () => stats, state: () => stats.state, leader: () => leader, [INTERNALS]: internals } as object as Cluster
   })
   const lines = (await prometheusMetrics({ stats: () => ({}) as NodeStats }, { all: () => clusters })(() => true)).split('\n')

@@ -134,7 +134,10 @@ function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): strin
   ])
   if (stats.joinRefusal !== undefined) lines.push('', `NOT ADMITTED: ${fitAdvice(stats.joinRefusal, 'cli')}`)
   if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)
-  if (stats.waitsFor !== undefined) lines.push('', `WAITING: ${waitText(namespace, stats.waitsFor)}`)
+  if (stats.hasGivenWay === true) {
+    lines.push('', `WAITING: this group has given way to cluster ${stats.waitsFor}, and its nodes move once that one has the data. ` +
+      'If that group is lost, see docs/reference/merges.md')
+  } else if (stats.waitsFor !== undefined) lines.push('', `WAITING: ${waitText(namespace, stats.waitsFor)}`)
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))
   const lostValues = quarantineProblem(namespace, found)
   if (lostValues !== undefined) lines.push('', `TO CHECK: ${lostValues}`)

@@ -16,7 +16,7 @@ export function signsOf (host: ClusterHost): unknown[] | undefined {
   return [
     rest, member.state, member.damage, host.whyBehind, host.catchUp, JSON.stringify(host.atRest), host.setAside?.length,
     host.access.refused, host.peers.otherGroups.list, host.route.servedThrough, host.formation.missingPath, host.kv.scheduler?.jobsAhead,
-    host.access.waitsFor,
+    host.access.policy,
     membership.health.safety, membership.stranded, membership.joinRefusal, open.isInDoubt, open.snapshotAlarm?.message,
     scrubber.dispute, scrubber.comparedAt, scrubber.digestAlarm?.message, host.options.keys?.current.id,
     ...Object.values(host.writes.counters), ...backups?.signs ?? []

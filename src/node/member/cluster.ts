@@ -41,6 +41,7 @@ import { checkReady } from '../../api/ready-options.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { printAs } from '../../base/print-as.js'
 import { SIGNS, signsOf } from './change-signs.js'
+import { successorIn } from '../restore/closing.js'
 import type { Share } from '../../base/async/scheduler.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
@@ -133,7 +134,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return {
       rollout: () => host.formation.rollout, whyBehind: () => host.whyBehind, readWork: async () => await host.kv.readWork(),
       isChangingLeader: () => host.openGroup?.isChangingLeader === true,
-      isWaiting: () => host.member.group !== undefined && host.access.waitsFor !== undefined
+      isWaiting: () => this.#waitsFor !== undefined
     }
   }
 
@@ -363,6 +364,11 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return viewPolicy(group === undefined ? emptyPolicy : policyOf(group.status().configuration))
   }
 
+  get #waitsFor (): string | undefined {
+    const { member, access } = this.host
+    return member.group && (access.waitsFor ?? successorIn(access.policy))
+  }
+
   /** A field that can change while the group rests also needs a value in {@link signsOf}. */
   stats (): ClusterStats {
     const { member: { group, state }, access, formation, membership, peers, route, node, atRest, setAside } = this.host
@@ -381,7 +387,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
       })
     const lost = (stats.unreachable ?? []).map(peer => [peer, node.engine?.network.downSince?.(peer)]).filter(([, at]) => at !== undefined)
     if (lost.length > 0) Object.assign(stats, { unreachableSince: Object.fromEntries(lost) })
-    if (group !== undefined && access.waitsFor !== undefined) Object.assign(stats, { waitsFor: access.waitsFor })
+    const waitsFor = this.#waitsFor
+    if (waitsFor !== undefined) Object.assign(stats, { waitsFor }, access.waitsFor === undefined ? { hasGivenWay: true } : {})
     if (formation.missingPath !== undefined) Object.assign(stats, { missingPath: formation.missingPath })
     if (membership?.joinRefusal !== undefined) Object.assign(stats, { joinRefusal: membership.joinRefusal })
     if (this.host.options.isOptional || node.pools.hasOptional(this.namespace)) Object.assign(stats, { optional: true })

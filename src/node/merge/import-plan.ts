@@ -1,5 +1,6 @@
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
+import { decodeExpiry, expiryKey } from '../../machine/kv/rules/expiry.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { encodeLink } from '../../machine/kv/rules/queue-link-rows.js'
@@ -43,6 +44,7 @@ export interface ImportPart {
   readonly ties?: ReadonlyMap<KvRow, Ties>
 }
 
+type ReadOwn = (key: Uint8Array) => Promise<KvRow | undefined>
 type Import = Extract<KvCommand, { type: 'import' }>
 
 const DONE = 1
@@ -67,9 +69,16 @@ export function quarantineKey (source: string, key: Uint8Array): Uint8Array { re
 export function progressKey (source: string): Uint8Array { return ownPrefix('merging', source) }
 
 /** Returns whether the import of a row would drop a value that a program has written. Keys with a lease end in any case. */
-export async function isConflict (row: KvRow, own: (key: Uint8Array) => Promise<KvRow | undefined>): Promise<boolean> {
+export async function isConflict (row: KvRow, ttl: number | undefined, own: ReadOwn): Promise<boolean> {
   const here = row.lease === 0 && isProgramKey(row.key) ? await own(row.key) : undefined
-  return here !== undefined && !isSameValue(row.key, here.value, row.value)
+  return here !== undefined && !await standsFor(here, row, ttl, own)
+}
+
+/** Returns whether this group's row makes the other group's needless: it has the same value, and does not end if that one is permanent. */
+async function standsFor (here: KvRow, row: KvRow, ttl: number | undefined, own: ReadOwn): Promise<boolean> {
+  if (!isSameValue(row.key, here.value, row.value) || here.lease !== 0) return false
+  const expiry = ttl === undefined ? await own(expiryKey(here.key)) : undefined
+  return expiry === undefined || decodeExpiry(expiry.value).modRevision !== here.modRevision
 }
 
 /** Returns the last key that was imported, whether only ids are left, and whether the import is complete. */
@@ -107,9 +116,7 @@ export function planSequences (source: string, progress: KvRow | undefined, sequ
  * those that a worker had taken, and events of logs are appended again, because their positions in the other group mean nothing in this
  * one.
  */
-export async function planImport (
-  part: ImportPart, own: (key: Uint8Array) => Promise<KvRow | undefined>, onSplit: OnSplit
-): Promise<Import> {
+export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSplit): Promise<Import> {
   const { source, rows, more, progress } = part
   const key = progressKey(source)
   const compare = [progressIs(key, progress)]
@@ -125,7 +132,7 @@ export async function planImport (
     else if (kind.type === 'retention') then.push(...largerRetention(row, await own(row.key), compare))
     else if (kind.type === 'row' || kind.type === 'keep') {
       const here = await own(row.key)
-      if (here !== undefined && isSameValue(row.key, here.value, row.value)) continue
+      if (here !== undefined && await standsFor(here, row, ttl, own)) continue
       // A queue that has only seen a progress has this row too, without a setting.
       const isUnset = here === undefined || (kind.type === 'keep' && !isKeeping(here))
       const { ops, holdsForLaterWrites } = isUnset ? takenOver(row, ttl) : await settle(source, here, row, onSplit, ttl)
@@ -144,9 +151,7 @@ export async function planImport (
  * Returns a push without its pending id if an item of this group has that id. The other group has confirmed the item as fresh, and its
  * value may differ, so it must not be dropped.
  */
-async function withFreePendingId (
-  push: OpOf<'push'>, own: (key: Uint8Array) => Promise<KvRow | undefined>, compare: Compare[]
-): Promise<OpOf<'push'>> {
+async function withFreePendingId (push: OpOf<'push'>, own: ReadOwn, compare: Compare[]): Promise<OpOf<'push'>> {
   if (push.pendingId === undefined) return push
   const key = queueKeys(push.queue).pending(push.pendingId)
   if (await own(key) !== undefined) return { ...push, pendingId: undefined }

@@ -28,9 +28,11 @@ const MAX_ROWS = 500
 
 /** Returns the first key of a program that has different values in the two groups. */
 export async function findConflict ({ read, own }: Pick<ImporterPorts, 'own' | 'read'>): Promise<Uint8Array | undefined> {
+  const now = await readOtherClock(read)
   for (let after: Uint8Array | undefined; ;) {
     const { rows, more } = await read(after)
-    for (const row of rows) if (await isConflict(row, own)) return row.key
+    const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
+    for (const row of rows) if (await isConflict(row, ttls?.get(row), own)) return row.key
     if (!more) return undefined
     after = rows.at(-1)?.key
   }

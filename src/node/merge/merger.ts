@@ -2,7 +2,7 @@ import { fromString } from 'uint8arrays/from-string'
 import { Repeater } from '../../base/async/repeater.js'
 import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { hex } from '../../base/bytes.js'
+import { equalBytes, hex } from '../../base/bytes.js'
 import { nextMergeFacts, nextStep, relationOf, settlesConflicts } from '../../lineage/relation.js'
 import {
   afterConflict, afterDecline, afterRetire, ancestorsOf, factsAfterImport, noMerge, WILLINGNESS, withoutAncestors
@@ -46,7 +46,7 @@ export interface MergerInit extends Omit<ClaimWitnessesInit, 'self'>, Pick<Membe
   readonly otherGroups: () => readonly OtherGroup[]
   /** Peers that may host the namespace, in any group. */
   readonly candidates: () => readonly string[]
-  readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit' | 'poolRights'>
+  readonly options: Pick<ResolvedJoinOptions, 'derivedKey' | 'keys' | 'machine' | 'onSplit' | 'poolRights'>
   readonly access: Pick<Access, 'admitsAnybody' | 'checkJoin'>
   /** The group of this node. Undefined while it is not open. */
   readonly group: () => GroupHandle | undefined
@@ -189,11 +189,12 @@ export class Merger {
     const group = this.init.group()
     const isCurrent = (): boolean => this.init.group() === group && this.init.mayMove()
     const looks = isCurrent() && group !== undefined ? this.#others() : []
+    const askedAt = this.init.clock.now()
     const proofs = await Promise.all(looks.map(async ({ clusterId, peers }) => await this.#witnesses.prove(clusterId, peers, signal)))
     const others = proofs.filter(other => other !== undefined)
     this.#majorities = others.filter(({ facts }) => facts.retired === undefined).map(({ facts }) => facts.clusterId)
     if (group !== undefined) {
-      if (isCurrent() && this.#mayWait(group)) await this.#wait.update(this.#asMember(group, signal), others)
+      if (isCurrent() && this.#mayWait(group)) await this.#wait.update(this.#asMember(group, signal), others, askedAt)
       for (const other of others) if (isCurrent()) await this.#act(group, other, signal)
     }
     // `changed` starts the next look if no other group is in sight now.
@@ -223,7 +224,15 @@ export class Merger {
   }
 
   #rowsOf (other: Proven, signal: AbortSignal): Pick<ImporterPorts, 'own' | 'read'> {
-    return { own: async key => await this.init.ownRow(key, signal), read: async behind => await this.#reader.rows(other, behind, signal) }
+    const derived = fromString(this.init.options.derivedKey ?? '')
+    return {
+      own: async key => await this.init.ownRow(key, signal),
+      read: async behind => {
+        const { rows, more } = await this.#reader.rows(other, behind, signal)
+        // An empty page would be read again and again.
+        return { more, rows: more && rows.length === 1 ? rows : rows.filter(({ key }) => !equalBytes(key, derived)) }
+      }
+    }
   }
 
   async #act (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {

@@ -8,8 +8,10 @@ import type { GroupFacts, MergeFacts, Proven, Wait } from '../../lineage/facts.j
 import type { Rival } from '../../lineage/waiting.js'
 
 /** A wait ends after this long without a sign of a working other group, in ms. */
-export const SILENCE_MS = 60_000
-/** A longer time between two looks counts only this much, in ms. This process was paused, and could not have seen a sign. */
+const SILENCE_MS = 60_000
+/** A leader acts on a silence only after it has looked in vain for this long itself, in ms. Its connections may be new. */
+const OWN_SILENCE_MS = 5_000
+/** After a longer time between two looks, in ms, a member counts anew. Its process was paused, and could not have seen a sign. */
 const MAX_LOOK_MS = 10_000
 
 export interface WaitingMember extends Pick<Member, 'admits' | 'askFellows' | 'isLeading' | 'self' | 'uptime'> {
@@ -23,17 +25,18 @@ export interface WaitingMember extends Pick<Member, 'admits' | 'askFellows' | 'i
 
 /** Begins and ends the wait of a group for another one of its name. Every member measures the silence, and the leader commits. */
 export class SplitWait {
-  #silentMs = 0
-  #lookedAt: number | undefined
+  /** Start of the first look in a row without a sign of the awaited group. */
+  #silentFrom: number | undefined
+  #lookedAt = -Infinity
 
   constructor (private readonly clock: Clock) {}
 
-  /** Call it after each look. `others`: the groups that have proven a majority in that look. */
-  async update (member: WaitingMember, others: readonly Proven[]): Promise<void> {
+  /** Call it after each look. `others`: the groups that have proven a majority in that look, which began at `askedAt`. */
+  async update (member: WaitingMember, others: readonly Proven[], askedAt: number): Promise<void> {
     const working = others.filter(({ facts, witnesses }) => facts.retired === undefined && witnesses.some(({ hasLeader }) => hasLeader))
     const { waitsFor } = member.own().facts
     const isAwaited = ({ facts }: Proven): boolean => facts.clusterId === waitsFor?.clusterId
-    this.#measure(waitsFor !== undefined && !working.some(isAwaited))
+    const silentMs = this.#measure(waitsFor !== undefined && !working.some(isAwaited), askedAt)
     if (!member.isLeading()) return
     for (const other of working) await this.#noteOutlived(member, other)
 
@@ -53,13 +56,19 @@ export class SplitWait {
     const hasEnded = awaited === undefined
       ? await hasMovedHere(member, waitsFor)
       : working.includes(awaited) || relationOf(own.facts, awaited.facts) === 'retired-here'
-    if (hasEnded || this.#silentMs >= SILENCE_MS) await setWait(member, undefined)
+    if (hasEnded || silentMs >= SILENCE_MS) return await setWait(member, undefined)
+    if (silentMs < OWN_SILENCE_MS) return
+    const { silentSince = Math.round(this.clock.wall() - silentMs) } = waitsFor
+    await setWait(member, this.clock.wall() - silentSince >= SILENCE_MS ? undefined : { ...waitsFor, silentSince })
   }
 
-  #measure (isSilent: boolean): void {
+  /** Returns for how long this member has looked in vain, in ms. */
+  #measure (isSilent: boolean, askedAt: number): number {
     const now = this.clock.now()
-    this.#silentMs = isSilent ? this.#silentMs + Math.min(now - (this.#lookedAt ?? now), MAX_LOOK_MS) : 0
-    this.#lookedAt = isSilent ? now : undefined
+    if (now - this.#lookedAt > MAX_LOOK_MS) this.#silentFrom = undefined
+    this.#lookedAt = now
+    this.#silentFrom = isSilent ? this.#silentFrom ?? (now - askedAt > MAX_LOOK_MS ? now : askedAt) : undefined
+    return now - (this.#silentFrom ?? now)
   }
 
   /**

@@ -5,6 +5,7 @@
 import { noMerge } from '../../lineage/facts.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { encodePolicy } from '../../access/policy.js'
+import type { Policy } from '../../access/policy.js'
 import type { GroupHandle } from '../../engine/index.js'
 
 /** Beginning of such a cluster id. The rest is the beginning of the id of the adoption. */
@@ -16,6 +17,12 @@ const markOf = (adoption: string): string => MARK + adoption.slice(0, MARK.lengt
 function closingMark (group: GroupHandle): string | undefined {
   const retired = group.closed ? policyOf(group.status().configuration).merge?.retired : undefined
   return retired?.startsWith(MARK) === true ? retired : undefined
+}
+
+/** Returns the cluster id of the group that this one has given way to for good, if there is one. */
+export function successorIn (policy: Policy | undefined): string | undefined {
+  const retired = policy?.merge?.retired
+  return retired?.startsWith(MARK) === true ? undefined : retired
 }
 
 export const isClosedForAdoption = (group: GroupHandle): boolean => closingMark(group) !== undefined

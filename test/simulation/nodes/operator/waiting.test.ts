@@ -1,5 +1,7 @@
 /** Which of two groups waits when they meet, and for how long. */
 import { describe, expect, it } from 'vitest'
+import { problemsOf } from '../../../../src/cli/commands/whole-node.js'
+import { whyUnready } from '../../../../src/node/service/node-readiness.js'
 import { inMacrotask } from '../drain.js'
 import { findingClient } from '../finding-client.js'
 import { NAME, OperatorWorld, SETTLE_MS } from './operator-world.js'
@@ -86,6 +88,43 @@ describe('when two established groups meet', () => {
       world.pass(25_000)
       return { afterRestart, later, soon, gone: site.serving(young) }
     })).toEqual({ afterRestart: [false], later: [true, false], soon: [false], gone: [true] })
+  })
+
+  it('the wait ends although the program restarts every 12 s, but not if the other group has come back meanwhile', async () => {
+    expect(await story((site, world) => {
+      const [old, young] = [site.found(1), site.found(1)]
+      const restartFor = (ms: number): void => {
+        for (let passed = 0; passed < ms; passed += 12_000) {
+          young.nodes[0].crash()
+          world.start(young.nodes[0])
+          world.pass(12_000)
+        }
+      }
+      site.meet()
+      old.nodes[0].crash()
+      restartFor(36_000)
+      world.start(old.nodes[0])
+      restartFor(24_000)
+      old.nodes[0].crash()
+      restartFor(36_000)
+      const soon = site.serving(young)
+      restartFor(36_000)
+      return [soon, site.serving(young)]
+    })).toEqual([[false], [true]])
+  })
+
+  it('one that has given way says so, also when the other group is lost before it has the data', async () => {
+    const { found, winner } = await story((site, world) => {
+      const groups = [site.found(1, { onSplit: 'keep-both' }), site.found(1, { onSplit: 'keep-both' })]
+      const [winner, loser] = groups.sort((a, b) => a.id < b.id ? -1 : 1)
+      const cluster = world.clusterOf(loser.nodes[0])
+      world.mesh.healAll()
+      world.until('the group gives way', SETTLE_MS, () => cluster.stats().hasGivenWay === true)
+      winner.nodes[0].crash()
+      world.pass(120_000)
+      return { winner: winner.id, found: [cluster.stats().waitsFor, whyUnready(cluster), problemsOf(cluster.stats())] }
+    })
+    expect(found).toEqual([winner, expect.stringContaining('waits'), [expect.stringContaining('waits')]])
   })
 
   it('the one that waits serves as soon as the operator has moved the other nodes into it', async () => {
