@@ -34,7 +34,9 @@ describe('of the members with one key', () => {
     const cluster = await a.join(NS, OPTIONS)
     for (const [name, address] of [['b', at(portOf(a))], ['c', String(a.addresses()[0])]]) {
       const copy = await nodes.add(name, { bootstrap: [address] })
+      const failed = once(copy, 'failed')
       await expect(copy.join(NS, OPTIONS)).rejects.toThrow(WHY)
+      await failed
       expect(copy.raft.failure).toBeInstanceOf(StoreIdentityError)
       expect(copy.isReady()).toBe(false)
     }
@@ -48,8 +50,10 @@ describe('of the members with one key', () => {
     await using dead = await DeadPorts.open()
     const ports = await Promise.all([0, 1, 2].map(async i => await proxy.forward(() => i in nodes.all ? portOf(nodes.all[i]) : dead.ports[0])))
     for (const name of ['a', 'b', 'c']) await nodes.add(name, { bootstrap: ports.map(at) })
+    const failures = nodes.all.slice(1).map(async node => await once(node, 'failed'))
     const [first] = await Promise.allSettled(nodes.all.map(async node => await node.join(NS, OPTIONS)))
-    await vi.waitFor(() => { expect(nodes.all.map(node => node.raft.failure !== undefined)).toEqual([false, true, true]) }, 20_000)
+    await Promise.all(failures)
+    expect(nodes.all[0].raft.failure).toBeUndefined()
     expect(first.status).toBe('fulfilled')
     await nodes.all[0].raft.joined(NS)?.set('key', 'still here')
   })
