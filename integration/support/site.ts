@@ -88,6 +88,12 @@ export async function expectOrders (handle: Pick<Cluster, 'clusterId' | 'keys'>,
   expect([(await handle.keys({ prefix: 'order/' })).length, handle.clusterId]).toEqual([ORDERS, clusterId])
 }
 
+/** Checks that a group waits for another one, and has kept its orders. */
+export async function expectOrdersWaiting (cluster: Cluster, clusterId: string): Promise<void> {
+  await eventually(() => { expect(cluster.stats().waitsFor).toBeDefined() })
+  expect([(await cluster.keys({ prefix: 'order/', consistency: 'stale' })).length, cluster.clusterId]).toEqual([ORDERS, clusterId])
+}
+
 /** Collects what a member says about other groups. */
 export function listen (cluster: Cluster): () => string {
   const said: string[] = []

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { GONE_ON_MS } from '../../../src/lineage/recovery.js'
-import { eventually, expectOrders, listen, Site, takeOrders } from '../../support/site.js'
+import { eventually, expectOrdersWaiting, listen, Site, takeOrders } from '../../support/site.js'
 
 describe.concurrent('an old group that has had a leader for a minute when it meets the recovered one', { timeout: 300_000 }, () => {
   it('stays if it has taken a write, also after a restart, and both groups raise the alarm', async () => {
@@ -15,7 +15,7 @@ describe.concurrent('an old group that has had a leader for a minute when it mee
     const said = members.map(listen)
     await site.introduce('a', 'c')
     await eventually(() => { expect(said.map(text => /both stay until you decide/.test(text()))).toEqual([true, true]) })
-    for (const member of members) await expectOrders(member, old)
+    for (const member of members) await expectOrdersWaiting(member, old)
     await eventually(() => { expect([c, ...members].map(cluster => cluster.stats().otherGroups?.[0]?.clusterId)).toEqual([old, recovered, recovered]) })
   })
 

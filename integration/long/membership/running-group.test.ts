@@ -4,7 +4,7 @@ import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { ConflictError, createNode, generateEncryptionKey } from '../../../src/index.js'
 import { spawnNode } from '../../../src/spawn/index.js'
 import { CliNode, runCli } from '../../support/cli-process.js'
-import { eventually, expectOrders, listen, NS, Site, soon, takeOrders } from '../../support/site.js'
+import { eventually, expectOrders, expectOrdersWaiting, listen, NS, Site, soon, takeOrders } from '../../support/site.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
 
 describe('a node that was recovered, and starts while the old group works', { timeout: 180_000 }, () => {
@@ -205,7 +205,7 @@ describe('groups with onSplit', { timeout: 120_000 }, () => {
     const said = listen(a)
     await site.introduce('a', 'c')
     await eventually(() => { expect(said()).toContain('both stay until you decide') })
-    await expectOrders(a, old)
+    await expectOrdersWaiting(a, old)
   })
 
   it('merge if they were founded apart, and the result merges with a backup of neither', async () => {

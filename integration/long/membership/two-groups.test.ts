@@ -40,7 +40,8 @@ describe('two groups with the same name', () => {
     await joiner.call('waitForLeader', { namespace: NS, timeoutMs: 30_000 })
     await joiner.call('set', { namespace: NS, key: 'k', value: 'v', timeoutMs: 30_000 })
     expect(await get(back[0])).toBe('v')
-    expect(await get(stranger)).toBeUndefined()
+    await expect.poll(async () => (await statsOf(stranger)).waitsFor, { timeout: 30_000 }).toBe(clusterId)
+    expect(await stranger.call('get', { namespace: NS, key: 'k', consistency: 'stale', timeoutMs: 30_000 })).toBeUndefined()
   })
 
   it('are reported by all members of both groups', async () => {
