@@ -43,7 +43,7 @@ it('a client whose group has declined stays through an outage, and follows when 
 
   await Promise.all([scene.stop('a'), scene.stop('b')])
   await expect(client.set('key', 'lost')).rejects.toMatchObject({ outcome: expect.any(String) })
-  expect([client.clusterId, await recovered.get('key')]).toEqual([clusterId, undefined])
+  expect([client.clusterId, await recovered.get('key', { consistency: 'stale' })]).toEqual([clusterId, undefined])
 
   await scene.join('a', { clusterId: recovered.clusterId })
   await vi.waitFor(() => { expect(client.clusterId).toBe(recovered.clusterId) }, SOON)
@@ -74,9 +74,11 @@ it('consumers say what to do when the group that has declined is replaced with e
 
   await Promise.all([scene.stop('a'), scene.stop('b')])
   for (const name of ['d', 'e']) await scene.join(name, { bootstrap: { mode: 'join' } })
-  await recovered.queue('q').push('job')
   await vi.waitFor(() => { expect(warnings).toHaveLength(2) }, SOON)
   for (const warning of warnings) expect(warning).toMatch(new RegExp(`${recovered.clusterId}.*make a new client`))
+  // The recovered group waits for the old one, until that has been gone for a minute.
+  await vi.waitFor(async () => { await recovered.barrier() }, { timeout: 120_000 })
+  await recovered.queue('q').push('job')
   expect(clients.map(client => client.clusterId)).toEqual([clusterId, clusterId])
   expect(await scene.node('open').client(NS).queue('q').pop()).toMatchObject([{ attempts: 1 }])
   done.abort()

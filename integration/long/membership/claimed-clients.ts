@@ -163,6 +163,7 @@ export async function needlessRecovery (options: SceneOptions): Promise<void> {
   expect({ failures, holders, answers }).toEqual({ failures: [], holders: [], answers: clients.map(() => 'refused') })
   const stored = new Set(await working.keys({ prefix: 'order/' }))
   expect(acknowledged.filter(key => !stored.has(key))).toEqual([])
-  expect(await recovered.keys({ prefix: 'order/' })).toEqual([])
+  await vi.waitFor(() => { expect(recovered.stats().waitsFor).toBe(clusterId) }, SOON)
+  expect(await recovered.keys({ prefix: 'order/', consistency: 'stale' })).toEqual([])
   expect([working.clusterId, held.signal.aborted]).toEqual([clusterId, false])
 }
