@@ -82,15 +82,16 @@ it('a new node of a pool is not ready before it has found the directory', async 
   await vi.waitFor(() => { expect(nodes.all.map(node => node.isReady())).toEqual([true, true, true]) }, WAIT)
 })
 
-it('two groups of one name warn, and fail "raftmesh ready", but not their probes', async () => {
+it('two groups of one name warn, and fail "raftmesh ready", but only the younger one fails its probe', async () => {
   await using machines = await Machines.open()
   const [first] = await machines.launch([0], [0], { bootstrap: { mode: 'force' } })
-  const [second] = await machines.launch([1], [0], { bootstrap: { mode: 'force' } })
+  const second = machines.start(1, [0], { bootstrap: { mode: 'force' } })
   for (const app of [first, second]) await app.untilPrinted(/RAFTMESH_SPLIT.*2 groups are named/)
+  await second.untilPrinted(/RAFTMESH_SPLIT.*waits, because cluster/)
   const { clusterId } = await second.call('stats')
   const ready = async (timeout: string): ReturnType<typeof runCli> => await runCli(['ready', '/raft/shop', '--data', first.init.dataDir, '--timeout', timeout])
   expect(await ready('3s')).toMatchObject({ code: 1, err: expect.stringContaining(`others are in cluster ${clusterId}`) as string })
-  expect([await first.call('isReady'), await second.call('isReady')]).toEqual([true, true])
+  expect([await first.call('isReady'), await second.call('isReady')]).toEqual([true, false])
   await second.end('SIGKILL')
   expect(await ready('90s')).toMatchObject({ code: 0 })
 })

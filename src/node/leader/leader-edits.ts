@@ -27,14 +27,18 @@ export type EditPolicy = (group: GroupHandle, edit: Edit) => Promise<void>
 export async function editAsLeader (init: LeaderEditsInit, group: GroupHandle, edit: Edit): Promise<void> {
   const { namespace, clock, log, leads, configurationSettled } = init
   while (leads(group)) {
+    let expectedIndex: number | undefined
     try {
       const { configuration, configurationIndex } = await configurationSettled()
+      expectedIndex = configurationIndex
       const policy = edit(configuration)
       if (policy === undefined) return
-      await group.changeMembers([], { expectedIndex: configurationIndex, policy })
+      await group.changeMembers([], { expectedIndex, policy })
     } catch (error) {
       log('the policy of %s is not changed yet: %s', namespace, (error as Error).message)
-      await pause(clock, RETRY_MS)
+      // If another change was first, this one follows as soon as that is committed.
+      const hasLostRace = expectedIndex !== undefined && leads(group) && group.status().configurationIndex !== expectedIndex
+      if (!hasLostRace) await pause(clock, RETRY_MS)
     }
   }
 }

@@ -382,6 +382,8 @@ export class OpenGroup {
     this.#progressWatch?.changed()
     this.#readiness?.changed()
     this.#recordMachineKind()
+    // Last, because changes of the policy take turns, and the others protect the group.
+    if (member.leading && !this.#stops.hasEnded) void this.membership.recordFounding()
     host.node.balancer?.changed()
     this.#wasLogClosed = group.closed
     kv.lead(member.leading && !group.closed ? term : undefined)

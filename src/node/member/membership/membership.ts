@@ -181,7 +181,6 @@ export class Membership {
     this.health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
     if (this.stops.hasEnded) return
     if (leading) void this.#enforceAllowList()
-    if (leading) void this.#recordFounding()
     if (leading && this.host.access.isProvisional) this.#provisionalTimer ??= this.stops.of(this.#makeProvisionalTimer())
     this.#provisionalTimer?.lead(this.group, leading)
     this.commandSets?.changed()
@@ -420,7 +419,7 @@ export class Membership {
   }
 
   /** Commits the founding time of a new group. It cannot be in the first log entry, because the clocks of the founders differ. */
-  async #recordFounding (): Promise<void> {
+  async recordFounding (): Promise<void> {
     const { group, host: { access, editPolicy, options, node: { clock } } } = this
     const hasSet = commandSetOf(group.status().configuration) >= NEEDED_SETS.waitingGroups
     if (!hasSet || access.policy?.founded !== undefined || options.poolRights !== undefined) return
