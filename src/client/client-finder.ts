@@ -300,6 +300,8 @@ export class ClientFinder implements PeerFinder {
       const relation = await this.group.follow(peer, { timeoutMs, signal, keys: this.keys() })
       if (relation === 'claimant') throw new ForeignClusterError("is in a group that claims to replace this client's group")
       if (relation === 'foreign') {
+        // A node that joins lacks the log of its group, which may claim to replace this client's.
+        if (!isMemberIn(peerList, peer)) throw new ForeignClusterError('is joining another group of this name')
         const finding = `is in another group that is named ${this.namespace}, cluster ${hex(peerList.clusterId)}`
         this.routing.metForeign(new ForeignClusterError(`Peer ${peer.toString()} ${finding}, and no member of this client's group ` +
           'responds. To use the other group, for example after a restore, make a new client'))
@@ -356,9 +358,11 @@ export class ClientFinder implements PeerFinder {
 }
 
 /** Returns whether the peer that sent this list has chosen a group, but is no member of it yet. */
-function isJoining ({ clusterId, leader, peers }: PeerList, from: PeerId): boolean {
-  return clusterId.byteLength > 0 && leader === undefined && !peers.some(({ peer, member }) => member && peer === from.toString())
+function isJoining (list: PeerList, from: PeerId): boolean {
+  return list.clusterId.byteLength > 0 && list.leader === undefined && !isMemberIn(list, from)
 }
+
+const isMemberIn = ({ peers }: PeerList, id: PeerId): boolean => peers.some(({ peer, member }) => member && peer === id.toString())
 
 /** Returns the message of the error's cause, or else its own. */
 function reason (error: unknown): string {
