@@ -37,8 +37,8 @@ export function expectRefusal (error: unknown, kinds: readonly ErrorClass[]): vo
   }
   const { message } = error
   check(/\w+ .*\w+/s.test(message), () => `refused without words: ${message}`)
-  // The text "got undefined" describes an argument. Anywhere else, "undefined" is a bug in the message.
-  check(!/\[object |(?<!got )(undefined|NaN)/.test(message), () => `refused with a value that was forgotten: ${message}`)
+  // The texts "got undefined" and "is undefined: check" describe an argument. Anywhere else, "undefined" is a bug in the message.
+  check(!/\[object |(?<!got )(undefined(?!: check that its variable)|NaN)/.test(message), () => `refused with a value that was forgotten: ${message}`)
   check(message.length <= MAX_MESSAGE, () => `refused with a message of ${message.length} characters`)
 }
 
