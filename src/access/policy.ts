@@ -311,12 +311,12 @@ function readRule (value: unknown): RoleRule {
 }
 
 function readMerge (value: unknown): MergeFacts {
-  const { accepts, declines, absorbed, replaced, retired, ancestors, awaited, waitsFor, conflicts, outlived, ...rest } =
+  const { accepts, declines, absorbed, replaced = [], retired, ancestors, awaited, waitsFor, conflicts = [], outlived = [], ...rest } =
     Object(value) as Record<string, unknown>
   const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id)
   const isList = (ids: unknown): ids is string[] => Array.isArray(ids) && ids.every(isId)
   const isKnown = Object.keys(rest).length === 0 && (retired === undefined || isId(retired)) &&
-    [replaced ?? [], conflicts ?? [], outlived ?? []].every(isList) && (waitsFor === undefined || isWait(waitsFor)) &&
+    [replaced, conflicts, outlived].every(isList) && (waitsFor === undefined || isWait(waitsFor)) &&
     [ancestors ?? [], awaited ?? []].every(ids => Array.isArray(ids) && ids.every(isClusterId))
   if (!isKnown || !isList(accepts) || !isList(declines) || !isList(absorbed)) {
     throw new InvalidArgumentError('The policy has facts about merging that this version does not know: upgrade this node')
