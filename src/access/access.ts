@@ -349,7 +349,7 @@ export class Access {
 
   #rulesFor (peer: string): PeerRules {
     if (this.#policy === undefined) return NO_RIGHTS
-    // They look for conflicts before a merge. A role would change the rules, which the two groups compare.
+    // The other group's voters read this one to find conflicts. A role for them would change the rules, which the two groups compare.
     const { toMerge, voters } = this.#policy.merge?.waitsFor ?? {}
     if (toMerge === true && voters?.includes(peer) === true) return { policy: emptyPolicy, fallback: 'read' }
     const own = { policy: this.#policy, fallback: this.#default(peer) }

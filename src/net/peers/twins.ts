@@ -22,7 +22,7 @@ export interface TwinsInit {
  * Tells this node from a twin, which is another process with the same key. Addresses cannot do that behind a NAT or a proxy. So the two
  * ends of a handshake that have proved the same key greet each other on its encrypted stream.
  *
- * Of two twins that are members, the later one stops. Starts never change, and are compared as bytes. So all twins agree on their order,
+ * If both twins are members, the one that started later stops. They compare the same two start times, so they agree on the order
  * whatever their clocks and delays are, and the first one never stops.
  */
 export class Twins {

@@ -33,7 +33,7 @@ export class TwinGuard {
   }
 
   /**
-   * Call it when this node hosts a namespace, and before it opens that. Of two twins that do so at once, one finds the other as a member.
+   * Call it when this node hosts a namespace, and before it opens that. If two twins call it at once, one finds the other as a member.
    *
    * @throws StoreIdentityError if this node has stopped for a twin
    */
