@@ -163,8 +163,11 @@ describe('ClientFinder', () => {
 
   it('ignores peers of other groups than the first one, and reports them', async () => {
     const { clock, routing, finder, fates } = setup({ connected: [a, b], named: [c] })
-    const inGroup = (n: number): Response => ({ id: 1, peerList: { peers: [], configurationIndex: 0, clusterId: new Uint8Array(32).fill(n) } })
-    fates.set(a, inGroup(1)).set(b, inGroup(2)).set(c, inGroup(1))
+    const inGroup = (n: number, member: PeerId): Response => {
+      const peers = [{ peer: member.toString(), record: new Uint8Array(0), ageMs: 0, member: true }]
+      return { id: 1, peerList: { peers, configurationIndex: 0, clusterId: new Uint8Array(32).fill(n) } }
+    }
+    fates.set(a, inGroup(1, a)).set(b, inGroup(2, b)).set(c, inGroup(1, c))
     finder.search()
     await clock.advance(0)
     expect(routing.peers().map(String)).toEqual([a.toString(), c.toString()])
