@@ -8,6 +8,7 @@ import { checkSameGroup, PeerLeftError } from '../protocol/retry.js'
 import { hasHint, neverFree, RequestLostError, UnreachableError } from '../wire/index.js'
 import { LeftCopies } from './left-copies.js'
 import { followSuccessor } from './successor.js'
+import { parseView } from '../protocol/list-view.js'
 import type { CommittedIndex } from './committed-index.js'
 import type { PeerSearch } from './peer-search.js'
 import type { Action, ClientRequestOptions, Read, RequestParts } from './request-types.js'
@@ -54,7 +55,8 @@ export class ClientAttempts {
       throw new NoLeaderError(`Another group claims to replace this client's group of ${namespace}, and the client is ` +
         'asking its members: try again')
     }
-    const known = this.search.pick(options)
+    const holder = at === undefined ? parseView(sending.action.scan?.view)?.holder : undefined
+    const known = this.parts.routing.pickIfWorking(holder) ?? this.search.pick(options)
     if (known === undefined || group.id === undefined) copies?.holdLater()
     const peer = known ?? await this.search.find(remainingMs, signal, at)
     if (group.id === undefined) {

@@ -19,6 +19,8 @@ const DISTRUST_MS = 30_000
 const FOREIGN_MS = 30_000
 /** How long other members are preferred to one that has said that it has no leader. */
 const LEADERLESS_MS = 5_000
+/** Number of failures in a row after which the member that has the view of a list is given up. */
+const HOLDER_TRIES = 2
 
 interface PeerRecord {
   readonly id: PeerId
@@ -281,6 +283,12 @@ export class ClientRouting {
     const now = this.clock.now()
     const isReady = (record: PeerRecord): boolean => record.restsUntil <= now
     return this.#bestHeard(isReady, now) ?? this.#best(isReady)
+  }
+
+  /** Returns this peer, unless it is silent or has just failed several times. For requests that no other peer can serve as well. */
+  pickIfWorking (peer: string | undefined): PeerId | undefined {
+    const record = peer === undefined ? undefined : this.#records.get(peer)
+    return record === undefined || record.claims || record.failures >= HOLDER_TRIES || this.isSilent(record.id) ? undefined : record.id
   }
 
   /** Like `pick`, for a long poll: avoids peers that are busy, unless all are. */

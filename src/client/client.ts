@@ -26,6 +26,7 @@ import { decodePolicy } from '../access/policy.js'
 import { viewPolicy } from '../access/policy-edits.js'
 import { untilDeleted } from '../protocol/deletion.js'
 import { readResult } from '../protocol/kv-results.js'
+import { parseView } from '../protocol/list-view.js'
 import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
 import { PendingWrite } from '../protocol/pending-write.js'
 import { queryCodecs } from '../protocol/query-codec.js'
@@ -184,7 +185,9 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
-    return this.#barrierIndex > 0 && mayBeStale(query) ? this.#askAfterBarrier(query, options) : this.#request(query, options)
+    // The later pages of a list are as old as its first one, whatever has happened since.
+    const isListed = 'view' in query && parseView(query.view) !== undefined
+    return this.#barrierIndex > 0 && mayBeStale(query) && !isListed ? this.#askAfterBarrier(query, options) : this.#request(query, options)
   }
 
   /** Repeats the read as a linearizable one if its member is behind the barrier, which another member may have confirmed. */

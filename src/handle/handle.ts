@@ -1,13 +1,12 @@
-import {
-  InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError, NotAuthorizedError, ProtocolVersionError, UnavailableError
-} from '../errors.js'
+import { InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError, NotAuthorizedError } from '../errors.js'
 import { forCaller, rethrowFor, traceCalls } from '../base/caller-stack.js'
+import { TaskLimit } from '../base/async/task-limit.js'
 import { copyOf } from '../base/bytes.js'
 import { withSummary } from '../base/print-as.js'
 import { singleUse } from '../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
 import {
-  spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
+  checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
   toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withIncrementedKey
 } from './kv-operations.js'
 import { formatJson, parseJson } from '../base/json.js'
@@ -16,6 +15,7 @@ import { checkTopic } from '../api/kv-limits.js'
 import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
+import { lastKey, listPages, readPage, wholeList } from './list-pages.js'
 import { holdingsOf } from '../recipes/shared/granting-group.js'
 import { graceOf, ttlInGroup } from '../recipes/shared/lease-ttl.js'
 import { NewerCommand } from '../recipes/shared/newer-command.js'
@@ -117,6 +117,8 @@ const WATCH_BYTES = 1 << 20
 const URGENT_MS = 250
 /** Maximum number of leases in one page of a list. */
 const LEASES_PAGE = 10_000
+/** Number of calls of `keys` that begin again at the same time. */
+const RESTARTED_LISTS = 8
 
 const claimedGrant = new NewerCommand()
 
@@ -132,6 +134,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   static contextOf (handle: KvHandle): HandleContext { return handle.context }
+
+  /** Returns the pages of `rows`, with their revisions. */
+  static pagesOf (handle: KvHandle, options: ScanOptions): AsyncGenerator<Answer<'rows'>> {
+    const query = { type: 'rows', ...resolveScan(options) } as const
+    return listPages({ handle, context: handle.context, query, options: handle.askOptions(options) })
+  }
 
   abstract readonly namespace: string
 
@@ -155,6 +163,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   protected abstract readonly pollMs: number
   #madeLeases: KeptLeases | undefined
   #madeLeaseContext: LeaseContext | undefined
+  #restarts: TaskLimit | undefined
   #watchStarts: WatchStarts | undefined
   #recipes: RecipeContext | undefined
 
@@ -243,26 +252,13 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async keys (options?: KeysOptions): Promise<string[]> {
     const { limit, ...query } = resolveKeys(options)
-    const asking = this.askOptions(options)
-    const found: string[] = []
-    let { span } = query
-    while (found.length < limit) {
-      const { rows, more } = await this.ask({
-        type: 'rows', ...query, span, limit: Math.min(PAGE, limit - found.length), keysOnly: true, reverse: false
-      }, asking)
-      for (const { key } of rows) found.push(toText(key))
-      if (!more) break
-      span = spanAfter(span, lastKey(rows), false)
-    }
-    return found
+    const first = { type: 'rows', ...query, limit: PAGE, keysOnly: true, reverse: false } as const
+    const list = { handle: this, context: this.context, query: first, options: this.askOptions(options), total: limit }
+    return await wholeList(list, ({ key }) => toText(key), () => this.#restarts ??= new TaskLimit(RESTARTED_LISTS))
   }
 
   async scan (options?: ScanOptions): Promise<Page> {
-    const query = resolveScan(options)
-    const { rows, more, revision, age, ttls } = await this.ask({ type: 'rows', ...query }, this.askOptions(options))
-    if (query.ttls === true && ttls !== true) {
-      throw new ProtocolVersionError(`A member of ${this.namespace} is too old to report ttls: upgrade it, or scan without the option ttls`)
-    }
+    const { rows, more, revision, age } = await readPage(this, { type: 'rows', ...resolveScan(options) }, this.askOptions(options))
     return { rows, revision, age, next: more ? copyOf(lastKey(rows)) : undefined }
   }
 
@@ -270,12 +266,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   rows (options?: ScanOptions): AsyncGenerator<Row> { return this.#rows(withOwnBytes(options ?? {})) }
 
   async * #rows (options: ScanOptions): AsyncGenerator<Row> {
-    for (let { after } = options; ;) {
-      const page = await this.scan({ ...options, after })
-      yield * page.rows
-      if (page.next === undefined) return
-      after = page.next
-    }
+    for await (const { rows } of KvHandle.pagesOf(this, options)) yield * rows
   }
 
   async watch (options: WatchOptions = {}): Promise<Watch> { return await this.#watch(options) }
@@ -551,13 +542,4 @@ function leaseCalls (handle: KvHandle): KeptLeases {
       }
     }
   }
-}
-
-/** Returns the key to go on from. A page that claims more rows but contains none would loop forever. */
-function lastKey (rows: readonly Row[]): Uint8Array {
-  const last = rows.at(-1)
-  if (last === undefined) {
-    throw new UnavailableError('A peer sent an empty page, and says that there are more rows: it may run an incompatible version')
-  }
-  return last.key
 }

@@ -1,3 +1,4 @@
+import type { RowsView, RowsViewOptions } from './kv/rows/rows-view.js'
 import type { Share } from '../base/async/scheduler.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 import type { KvChange, KvRow, QuotaRecord } from './kv/commands/kv-types.js'
@@ -156,6 +157,8 @@ export interface RowsOptions extends KeySpan {
   readonly reverse?: boolean
   /** Whether to leave the values out. All other fields of the rows are as always. A page also ends after many bytes of values were read. */
   readonly keysOnly?: boolean
+  /** Reads the rows as this view has them. The page is wrong unless the view is still open afterwards. */
+  readonly view?: RowsView | undefined
 }
 
 /** A page of rows. `more`: whether more rows follow. */
@@ -202,6 +205,8 @@ export interface KvState {
   rowNow: (key: Uint8Array) => KvRow | undefined
   /** Returns a page of rows, all of them as of one revision. */
   rows: (options: RowsOptions) => Promise<RowsPage>
+  /** Keeps a span as it is now. Close the view. It also closes if the state is replaced, or if all views need too much memory. */
+  openView: (options: RowsViewOptions) => Promise<RowsView>
   /**
    * Returns the changes in a span from revision `from` on. It returns whole revisions, up to `maxBytes` and at least one. `next` is the
    * revision to continue from. If there are no changes, `next` is after the last applied revision, or after the changes that one call looks

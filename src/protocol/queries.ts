@@ -78,9 +78,13 @@ export interface Queries {
   rows: {
     asks: RequiredFreshness & {
       readonly span: KeySpan, readonly limit: number, readonly keysOnly: boolean, readonly reverse: boolean, readonly ttls?: true
+      /** `NEW_VIEW`, or the view of the previous page. */
+      readonly view?: string | undefined
+      /** Asks for no rows. True renews the view, and false closes it. */
+      readonly keepsView?: boolean | undefined
     }
-    /** `ttls` confirms that the rows have their ttls. Older members ignore that part of the query. */
-    answer: PageFreshness & { readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true }
+    /** `ttls` confirms that the rows have their ttls. `view` names the view of a list with several pages. Older members send neither. */
+    answer: PageFreshness & { readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true, readonly view?: string }
   }
   /**
    * Changes in a span of keys, from a position on. Waits up to `waitMs` if there are none. The first change may be the rest of a revision.

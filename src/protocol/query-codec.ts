@@ -79,22 +79,23 @@ const machine: QueryCodec<'machine'> = {
 }
 
 const rows: QueryCodec<'rows'> = {
-  encodeRequest: ({ span, limit, keysOnly, reverse, ttls, ...wanted }) => ({
-    scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...ttlsField(ttls), ...encodeRequiredFreshness(wanted) }
+  encodeRequest: ({ span, limit, keysOnly, reverse, ttls, view, keepsView, ...wanted }) => ({
+    scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...ttlsField(ttls), view, keepsView, ...encodeRequiredFreshness(wanted) }
   }),
   decodeRequest: ({ scan }) => {
     if (scan === undefined) return undefined
-    const { limit, keysOnly, reverse } = scan
-    return { type: 'rows', span: decodeSpan(scan), limit, keysOnly, reverse, ...ttlsField(scan.ttls), ...decodeRequiredFreshness(scan) }
+    const { limit, keysOnly, reverse, view, keepsView } = scan
+    const page = { span: decodeSpan(scan), limit, keysOnly, reverse, ...ttlsField(scan.ttls), view, keepsView }
+    return { type: 'rows', ...page, ...decodeRequiredFreshness(scan) }
   },
-  encodeResponse: ({ rows, more, revision, age, index, ttls }) => ({
-    rowList: { rows: rows.map(writeRow), more, ...ttlsField(ttls), freshness: { ...encodeFreshness({ revision, age }), index } }
+  encodeResponse: ({ rows, more, revision, age, index, ttls, view }) => ({
+    rowList: { rows: rows.map(writeRow), more, view, ...ttlsField(ttls), freshness: { ...encodeFreshness({ revision, age }), index } }
   }),
   decodeResponse: (response, peer, query) => {
-    const { rows, more, freshness, ttls } = requireField(response.rowList, 'rows', peer)
+    const { rows, more, freshness, ttls, view } = requireField(response.rowList, 'rows', peer)
     const read = rows.map(readRow)
     checkRows(read, more, query)
-    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more, ...ttlsField(ttls) }
+    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more, view, ...ttlsField(ttls) }
   }
 }
 

@@ -11,6 +11,7 @@ import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
 import { SET_POLL_FACTOR } from '../../net/peers/poll-limit.js'
 import { givenWayError } from '../../protocol/given-way.js'
 import { isFirstHop } from '../../protocol/leader-call.js'
+import { NEW_VIEW, parseView } from '../../protocol/list-view.js'
 import { isWait, queryNames, withoutStaleness } from '../../protocol/queries.js'
 import { queryCodecs } from '../../protocol/query-codec.js'
 import { CutOffError } from '../../base/request-errors.js'
@@ -22,10 +23,12 @@ import { rightsForQuery } from '../../access/kv-rights.js'
 import { semaphorePrefix } from '../../recipes/shared/names.js'
 import { ChangeWaits } from './change-waits.js'
 import { LeaderWaits } from './leader-waits.js'
+import { ListViews, lostViewError } from './list-views.js'
 import { WaitSets } from './wait-sets.js'
 import { misclaimed } from '../../base/lease-claim.js'
 import type { WaitCaller } from './wait-sets.js'
 import type { ReadingMember } from './fresh-state.js'
+import type { ListViewsInit } from './list-views.js'
 import type { LocalKv, ReadableKv } from './local-kv.js'
 import type { MachineQueries } from './machine-queries.js'
 import type { Access } from '../../access/access.js'
@@ -34,11 +37,11 @@ import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import type { Share } from '../../base/async/scheduler.js'
 import type { WaitingNode } from './wait-sets.js'
-import type { PeerId } from '@libp2p/interface'
 import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { CallLeader, LeaderCall, RequestOptions } from '../../protocol/leader-call.js'
 import type { Answer, LeaseTtl, Query, QueryType, RowWithTtl, WaitType } from '../../protocol/queries.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { RowsView } from '../../machine/kv/rows/rows-view.js'
 import type { KvState } from '../../machine/types.js'
 
 /** The peer that sent a query. There is none if the query comes from this node's own program. */
@@ -52,7 +55,7 @@ export interface QuerySender {
 
 export interface MemberQueriesInit {
   readonly member: ReadingMember
-  readonly node: WaitingNode & { readonly self: PeerId } & Readonly<Record<'idleConsumers' | 'polls' | 'scans', PollLimit>>
+  readonly node: WaitingNode & ListViewsInit['node'] & Readonly<Record<'idleConsumers' | 'polls' | 'scans', PollLimit>>
   readonly share: Share
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state'>
@@ -110,28 +113,7 @@ export class MemberQueries {
       this.#checkStillOpen(group)
       return { rows, refused: [], revision, age }
     },
-    rows: async (query, options, sender) => {
-      const readable = await this.init.kv.readable(query, options)
-      const { kv } = readable
-      const age = readable.age()
-      sender?.check()
-      const { group } = this.init.member
-      const { span, keysOnly, reverse } = query
-      const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
-      const read = async (): Promise<Answer<'rows'>> => {
-        if (this.init.share.isOver) await this.#turn()
-        this.#checkStillOpen(group)
-        // Read before the page, in the same turn: the page then includes everything up to this index.
-        const { appliedIndex: index } = kv
-        const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES })
-        this.#checkStillOpen(group)
-        if (query.ttls !== true) return { ...page, index, age }
-        const rows = await this.#withTtls(page, readable)
-        this.#checkStillOpen(group)
-        return { ...page, rows, ttls: true, index, age }
-      }
-      return await this.#scanned(sender, limit <= SHORT_PAGE ? read : async () => await this.#longPages.run(read))
-    },
+    rows: async (query, options, sender) => await this.#rows(query, options, sender),
     changes: async (query, options, sender) => await this.#polled(query, sender, async () => await this.#changes(query, options, sender)),
     keepAlive: async (query, options, sender) => {
       const arrivedAt = this.init.node.clock.now()
@@ -233,6 +215,7 @@ export class MemberQueries {
   }
 
   #madeSets: WaitSets | undefined
+  #madeViews: ListViews | undefined
   #madeLongPages: TaskLimit | undefined
 
   constructor (private readonly init: MemberQueriesInit) {}
@@ -301,6 +284,50 @@ export class MemberQueries {
     })
   }
 
+  async #rows (query: Query<'rows'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'rows'>> {
+    const listed = parseView(query.view)
+    if (listed !== undefined && isFirstHop(options)) this.#views.checkNotAtLeader(query)
+    if (query.keepsView !== undefined) {
+      this.#views.renew(query, sender?.by)
+      return { rows: [], more: false, revision: 0, index: 0, age: 0 }
+    }
+    const isBehind = listed !== undefined && (this.init.kv.state?.revision ?? 0) < listed.revision
+    const readable = await this.init.kv.readable(isBehind ? LINEARIZABLE : listed === undefined ? query : STALE, options)
+    const { kv } = readable
+    const age = readable.age()
+    sender?.check()
+    const { group } = this.init.member
+    const { span, keysOnly, reverse } = query
+    const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
+    const readPage = async (view?: RowsView): Promise<Answer<'rows'>> => {
+      // Read before the page, in the same turn: the page then includes everything up to this index.
+      const { appliedIndex: index } = kv
+      const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES, view })
+      this.#checkStillOpen(group)
+      if (query.ttls !== true) return { ...page, index, age }
+      const rows = await this.#withTtls(page, readable, view)
+      this.#checkStillOpen(group)
+      return { ...page, rows, ttls: true, index, age }
+    }
+    const read = async (): Promise<Answer<'rows'>> => {
+      if (this.init.share.isOver) await this.#turn()
+      this.#checkStillOpen(group)
+      if (listed === undefined && query.view !== NEW_VIEW) return await readPage()
+      const { rows: view, revision, keep } = await this.#views.viewFor(kv, query, sender?.by)
+      let isKept = false
+      try {
+        const page = await readPage(view)
+        // It was closed meanwhile, so the page may show newer rows.
+        if (!view.isOpen) throw lostViewError(this.init.member.namespace, revision)
+        isKept = page.more
+        return isKept || listed !== undefined ? { ...page, revision, view: keep() } : page
+      } finally {
+        if (!isKept) view.close()
+      }
+    }
+    return await this.#scanned(sender, limit <= SHORT_PAGE ? read : async () => await this.#longPages.run(read))
+  }
+
   /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
   async #rowsOf (keys: readonly Uint8Array[], kv: KvState): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
     const { share } = this.init
@@ -319,14 +346,14 @@ export class MemberQueries {
     return { rows, revision }
   }
 
-  /** Adds the time that each key has left now. A key that was deleted meanwhile gets 1 ms, so that it does not look permanent. */
-  async #withTtls (page: Pick<Answer<'rows'>, 'rows' | 'revision'>, { kv, clock }: ReadableKv): Promise<RowWithTtl[]> {
+  /** Adds the time that each key has left now. Without a view, a key deleted meanwhile gets 1 ms, so it does not look permanent. */
+  async #withTtls (page: Pick<Answer<'rows'>, 'rows' | 'revision'>, { kv, clock }: ReadableKv, past?: RowsView): Promise<RowWithTtl[]> {
     const { share } = this.init
-    const view = { row: (key: Uint8Array) => kv.rowNow(key) }
+    const view = past ?? { row: (key: Uint8Array) => kv.rowNow(key) }
     const rows: RowWithTtl[] = []
     for (const row of page.rows) {
       if (mayPauseAt(rows.length) && share.isOver) await this.#turn()
-      const present = kv.revision === page.revision ? row : kv.rowNow(row.key)
+      const present = past !== undefined || kv.revision === page.revision ? row : kv.rowNow(row.key)
       const due = present === undefined ? 0 : dueTimeOf(view, present)
       rows.push(due === undefined ? row : { ...row, ttl: ttlAt(due, clock.time()) })
     }
@@ -426,6 +453,8 @@ export class MemberQueries {
     const { access: { waitsFor }, member: { namespace } } = this.init
     if (waitsFor !== undefined) throw givenWayError(namespace, waitsFor)
   }
+
+  get #views (): ListViews { return this.#madeViews ??= new ListViews(this.init) }
 
   get #longPages (): TaskLimit { return this.#madeLongPages ??= new TaskLimit(LONG_PAGES_AT_ONCE) }
 

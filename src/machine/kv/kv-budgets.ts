@@ -7,6 +7,8 @@ export interface KvBudgetLimits {
   readonly pendingBytes?: number
   /** Bytes of cached rows and cached history. Default 32 MiB. */
   readonly cachedBytes?: number
+  /** Bytes of the old rows that the views of lists keep. Default 128 MiB. */
+  readonly viewBytes?: number
   /** Approximate size of the batches in which a long history is written, in bytes. Default 1 MiB. */
   readonly historyBatchBytes?: number
 }
@@ -15,6 +17,7 @@ export interface KvBudgetLimits {
 export class KvBudgets {
   readonly pending: SharedBudget<{ startWrite: () => void }>
   readonly caches: SharedBudget<{ dropCache: () => void }>
+  readonly views: SharedBudget<{ close: () => void }>
   readonly historyBatchBytes: number
 
   constructor (limits: KvBudgetLimits = {}) {
@@ -22,5 +25,6 @@ export class KvBudgets {
     this.historyBatchBytes = historyBatchBytes
     this.pending = new SharedBudget(pendingBytes, buffer => { buffer.startWrite() })
     this.caches = new SharedBudget(cachedBytes, machine => { machine.dropCache() })
+    this.views = new SharedBudget(limits.viewBytes ?? 128 * 1024 * 1024, view => { view.close() })
   }
 }

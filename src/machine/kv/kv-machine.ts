@@ -28,6 +28,7 @@ import { PageBuilder, readNames, readRange } from './store/read-rows.js'
 import { KvTables } from './store/kv-tables.js'
 import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
+import { RowsView } from './rows/rows-view.js'
 import { RunningFingerprint } from './rows/running-fingerprint.js'
 import { hashKey } from './rows/hashes.js'
 import { decodeFingerprint, decodeMeta } from './rows/kv-rows.js'
@@ -60,6 +61,7 @@ import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Region } from './rows/name-index.js'
+import type { RowsViewOptions } from './rows/rows-view.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { KvRow, QuotaRecord } from './commands/kv-types.js'
@@ -101,6 +103,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #log: ReadableLog | undefined
   readonly #buffer: WriteBuffer
   readonly #cacheBudget: KvBudgets['caches'] | undefined
+  readonly #viewBudget: KvBudgets['views'] | undefined
   readonly #serving: Share
   readonly #upkeep: Share
   readonly #clock: MachineClock
@@ -145,6 +148,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** The record of the quota. */
   #quota: Uint8Array | undefined
   #absorbedRevision = 0
+  /** Undefined while no view is open. */
+  #views: Set<RowsView> | undefined
 
   constructor (options: KvMachineOptions) {
     this.#store = options.store
@@ -163,6 +168,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#serving = scheduler?.serving(namespace) ?? UNLIMITED_SHARE
     this.#upkeep = scheduler?.upkeep(namespace) ?? UNLIMITED_SHARE
     this.#cacheBudget = options.budgets?.caches
+    this.#viewBudget = options.budgets?.views
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({
       clock: this.#clock,
@@ -428,6 +434,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   #setCell (name: string, cell: Cell, before: Tallied | undefined): void {
+    if (this.#views !== undefined && cell.table === 'row') for (const view of this.#views) view.save(name, cell.key)
     const keyHash = hashKey(cell.table, cell.key)
     this.#tally.replace(before, cell, keyHash)
     const existed = before?.row !== undefined || before?.value !== undefined
@@ -639,6 +646,22 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   rows (options: RowsOptions): Promise<RowsPage> { return this.#reported(this.#page(options)) }
 
+  async openView (options: RowsViewOptions): Promise<RowsView> {
+    while (!this.#unstage(this.#serving)) await this.#serving.turn()
+    return new RowsView({
+      revision: this.#revision,
+      // Not `rowNow`, which shows staged cells before the view has saved their rows.
+      row: (name, key, withoutValue) => (withoutValue ? this.#cellWithoutValue(name, key) : this.cell(name, 'row', key))?.row,
+      onResize: (view, bytes) => {
+        if (bytes > 0) (this.#views ??= new Set()).add(view)
+        else if (this.#views?.delete(view) === true && this.#views.size === 0) this.#views = undefined
+        this.#viewBudget?.set(view, bytes)
+      }
+    }, options)
+  }
+
+  #closeViews (): void { for (const view of this.#views ?? []) view.close() }
+
   changes (options: ChangesOptions): Promise<Changes> { return this.#reported(this.#readChanges(options)) }
 
   async leaseKeys (lease: number, limit: number, share = UNLIMITED_SHARE): Promise<Uint8Array[]> {
@@ -709,19 +732,20 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (tables === this.#tables) this.#names.loaded(region, names)
   }
 
-  async #page ({ limit, maxBytes, keysOnly, ...span }: RowsOptions): Promise<RowsPage> {
+  async #page ({ limit, maxBytes, keysOnly, view, ...span }: RowsOptions): Promise<RowsPage> {
     const share = this.#serving
     while (!this.#unstage(share)) await share.turn()
-    const revision = this.#revision
+    const revision = view?.revision ?? this.#revision
     if (limit < 1) return { rows: [], more: true, revision }
     const page = new PageBuilder(limit, maxBytes, keysOnly === true)
     // Each waiter for a lock reads a short page. A scan of the store would step over the tombstones of all earlier tickets.
     const known = limit < MAX_CELLS_NOW ? this.#names.keys({ table: 'row', ...span }, limit + 1, span.reverse) : undefined
-    if (known !== undefined) {
+    if (known !== undefined && (view?.size ?? 0) === 0) {
       for (const key of known) if (!page.add(this.#indexedCell('row', key))) break
       return page.finish(revision)
     }
-    for await (const cells of this.#tables.scan(this.#layers, { table: 'row', limit: limit + 1, ...span, share })) {
+    const layers = view === undefined ? this.#layers : [...this.#layers, view]
+    for await (const cells of this.#tables.scan(layers, { table: 'row', limit: limit + 1, ...span, share })) {
       if (!cells.every(cell => page.add(cell))) break
     }
     return page.finish(revision)
@@ -892,6 +916,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       ops: tables.putMeta({ applied: meta.index, revision: restored.revision, compacted: restored.compacted, contents }, fingerprint),
       commit: async () => {
         const old = this.#tables.generation
+        this.#closeViews()
         this.#tables = tables
         this.#rows = new RowCache()
         this.#names.clear()
@@ -926,6 +951,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       if (canFlush) await this.flush()
     } finally {
       this.#closing.abort()
+      this.#closeViews()
       // A large write that has paused could otherwise land after the namespace's data is deleted.
       await this.#buffer.writing
       await this.#lookingUp

@@ -171,7 +171,7 @@ export function requestBytes (r: Request): number {
   if (r.getMany !== undefined) return r.getMany.keys.reduce((sum, key) => sum + key.byteLength + ELEMENT_BYTES, size)
   if (r.changes !== undefined) return size + r.changes.from.byteLength + (r.changes.to?.byteLength ?? 0)
   if (r.machineQuery !== undefined) return size + r.machineQuery.data.byteLength
-  if (r.scan !== undefined) size += r.scan.from.byteLength + (r.scan.to?.byteLength ?? 0)
+  if (r.scan !== undefined) size += r.scan.from.byteLength + (r.scan.to?.byteLength ?? 0) + (r.scan.view?.length ?? 0)
   if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length + claimBytes(r.keepAlive)
   if (r.publish !== undefined) size += r.publish.data.byteLength + textBytes(r.publish.topic)
   if (r.waitForItems !== undefined) size += textBytes(r.waitForItems.queue)

@@ -143,7 +143,7 @@ function keptCell ({ table, key: view, row, value }: Cell): Cell {
   return { table, key, row: row === undefined ? undefined : { ...row, key }, value: kept }
 }
 
-const sizeOf = ({ key, row, value }: Cell): number => key.length + (row?.value.length ?? value?.length ?? 0) + CELL_OVERHEAD
+export const sizeOf = ({ key, row, value }: Cell): number => key.length + (row?.value.length ?? value?.length ?? 0) + CELL_OVERHEAD
 
 export interface NamedCell { readonly name: string, readonly cell: Cell }
 
@@ -153,11 +153,18 @@ export interface TableSpan { readonly table: Cell['table'], readonly from: Uint8
 /** A span, and how it is read. `limit`: maximum number of cells that the caller reads, not counting deleted ones. */
 export interface SpanRead extends TableSpan { readonly reverse?: boolean, readonly limit?: number }
 
-/** Returns the cells of a span from all layers, in the order of the read. Layers come oldest first, and newer ones win. */
-export function pendingCells (layers: readonly Overlay[], { table, from, to, reverse = false, limit = Infinity }: SpanRead): NamedCell[] {
-  const first = cellName(table, from)
+/** Cells that replace those of the store, and of older layers. */
+export type Layer = Pick<Overlay, 'size' | 'get' | 'namesBetween'>
+
+/** Returns the names of a span's cells: from `first` (inclusive) to `end` (exclusive). */
+export function namesOf ({ table, from, to }: TableSpan): { first: string, end: string } {
   // After all names of the table, because no byte is over 0xff.
-  const end = to === undefined ? `${PREFIXES[table]}\u0100` : cellName(table, to)
+  return { first: cellName(table, from), end: to === undefined ? `${PREFIXES[table]}\u0100` : cellName(table, to) }
+}
+
+/** Returns the cells of a span from all layers, in the order of the read. Layers come oldest first, and newer ones win. */
+export function pendingCells (layers: readonly Layer[], { table, from, to, reverse = false, limit = Infinity }: SpanRead): NamedCell[] {
+  const { first, end } = namesOf({ table, from, to })
   const cursors = layers.filter(({ size }) => size > 0).map((layer): Cursor => {
     const rest = layer.namesBetween(first, end, reverse)
     return { layer, rest, name: rest.next().value }
@@ -173,11 +180,11 @@ export function pendingCells (layers: readonly Overlay[], { table, from, to, rev
 }
 
 /** A position in the names of a layer. `name` is undefined at the end. */
-interface Cursor { readonly layer: Overlay, readonly rest: Iterator<string, undefined>, name: string | undefined }
+interface Cursor { readonly layer: Layer, readonly rest: Iterator<string, undefined>, name: string | undefined }
 
 /** Returns the next cell of a read, from the newest layer that has it. Moves all cursors past its name. */
 function takeNext (cursors: readonly Cursor[], reverse: boolean): NamedCell | undefined {
-  let next: { name: string, layer: Overlay } | undefined
+  let next: { name: string, layer: Layer } | undefined
   for (const { name, layer } of cursors) {
     if (name !== undefined && (next === undefined || (reverse ? name >= next.name : name <= next.name))) next = { name, layer }
   }

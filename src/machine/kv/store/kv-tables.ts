@@ -23,7 +23,7 @@ import type { HistoryChunk } from '../history/history.js'
 import type { ReadableLog } from '../history/logged-values.js'
 import type { KvMeta, Table } from '../rows/kv-rows.js'
 import type { KvChange, KvRow } from '../commands/kv-types.js'
-import type { Cell, NamedCell, Overlay, SpanRead, TableSpan } from '../rows/overlay.js'
+import type { Cell, Layer, NamedCell, Overlay, SpanRead, TableSpan } from '../rows/overlay.js'
 import type { StateCheck } from '../rows/state-check.js'
 import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../../../storage/index.js'
 
@@ -282,14 +282,14 @@ export class KvTables {
    * Returns the cells of a span in key order, in lists. Newer cells that are not in the store yet replace the stored ones. Ask for the
    * first list in the same synchronous step in which you got the layers, so that they fit to the store and no write is missing.
    */
-  scan (layers: readonly Overlay[], options: ScanOptions): AsyncGenerator<NamedCell[]> { return this.#pages(layers, options) }
+  scan (layers: readonly Layer[], options: ScanOptions): AsyncGenerator<NamedCell[]> { return this.#pages(layers, options) }
 
   /** Returns all cells of a table in a snapshot. They come in lists, because each step of an asynchronous iteration takes time. */
   pages (view: TableSnapshot, table: Cell['table'], { probe = false } = {}): AsyncGenerator<NamedCell[]> {
     return this.#pages(view.layers, { table, from: NOTHING, probe, share: view.share }, view.snapshot)
   }
 
-  async * #pages (layers: readonly Overlay[], options: ScanOptions, snapshot?: StoreSnapshot): AsyncGenerator<NamedCell[]> {
+  async * #pages (layers: readonly Layer[], options: ScanOptions, snapshot?: StoreSnapshot): AsyncGenerator<NamedCell[]> {
     const { table, reverse, limit, withoutValues, probe, share } = options
     const pending = pendingCells(layers, options)
     const prefix = this.#prefix(table)

@@ -3656,6 +3656,8 @@ export interface Scan {
   consistency: Consistency
   maxAgeMs?: number
   ttls?: boolean
+  view?: string
+  keepsView?: boolean
 }
 
 export namespace Scan {
@@ -3708,6 +3710,16 @@ export namespace Scan {
           w.bool(obj.ttls)
         }
 
+        if (obj.view != null) {
+          w.uint32(74)
+          w.string(obj.view)
+        }
+
+        if (obj.keepsView != null) {
+          w.uint32(80)
+          w.bool(obj.keepsView)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -3758,6 +3770,14 @@ export namespace Scan {
               obj.ttls = reader.bool()
               break
             }
+            case 9: {
+              obj.view = reader.string()
+              break
+            }
+            case 10: {
+              obj.keepsView = reader.bool()
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -3786,6 +3806,7 @@ export interface RowList {
   more: boolean
   freshness?: Freshness
   ttls?: boolean
+  view?: string
 }
 
 export namespace RowList {
@@ -3818,6 +3839,11 @@ export namespace RowList {
         if (obj.ttls != null) {
           w.uint32(32)
           w.bool(obj.ttls)
+        }
+
+        if (obj.view != null) {
+          w.uint32(42)
+          w.string(obj.view)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -3857,6 +3883,10 @@ export namespace RowList {
             }
             case 4: {
               obj.ttls = reader.bool()
+              break
+            }
+            case 5: {
+              obj.view = reader.string()
               break
             }
             default: {
