@@ -158,7 +158,7 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
   ) => Promise<JsonTxnResult<T>>
   /** Returns one page of rows, in the order of their keys. An invalid row has an `error`. */
   scan: (options?: JsonScanOptions) => Promise<JsonPage<T>>
-  /** Iterates over the rows of all pages of a scan. */
+  /** Iterates over the rows of a range, all as of one revision: see `KeyValue.rows`. */
   rows: (options?: JsonScanOptions) => AsyncIterableIterator<JsonRow<T>>
   /** Starts a watch. Resolves when its first revision is fixed, so no later change is missed. */
   watch: (options?: WatchOptions) => Promise<JsonWatch<T>>

@@ -348,11 +348,15 @@ export interface KeyValue {
   delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>
   /** Deletes a range of keys at one revision. Throws TooLargeError if it has more than 10,000 keys and no `limit`. */
   deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>
-  /** Returns keys in byte order, as strings (UTF-8). Returns all of them unless `limit` is given. */
+  /** Returns keys in byte order, as strings (UTF-8). Returns all of them unless `limit` is given, as of one revision. */
   keys: (options?: KeysOptions) => Promise<string[]>
   /** Returns one page of rows, in the byte order of their keys. */
   scan: (options?: ScanOptions) => Promise<Page>
-  /** Iterates over the rows of all pages of a scan. */
+  /**
+   * Iterates over the rows of a range, all as of one revision. The loop may be slow, and may write. `limit` is the size of its pages.
+   *
+   * @throws CompactedError if the member no longer keeps that state, and the remaining keys may have changed
+   */
   rows: (options?: ScanOptions) => AsyncIterableIterator<Row>
   /** Executes all operations atomically, at one revision. */
   batch: (operations: readonly BatchOperation[], options?: WriteOptions) => Promise<Written>

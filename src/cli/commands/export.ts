@@ -1,62 +1,76 @@
 import { ProtocolVersionError } from '../../errors.js'
+import { KvHandle } from '../../handle/handle.js'
+import { MAX_PAGE } from '../../handle/kv-operations.js'
 import { isStandardOutput, writeNewFile } from '../new-file.js'
 import { printPieces, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, Handler } from '../command.js'
-import type { Page, Row } from '../../recipes/key-value.js'
-
-/** The largest page that a scan allows. Each page is read at one revision. */
-const PAGE_ROWS = 10_000
+import type { Row } from '../../recipes/key-value.js'
 
 /** Writes keys, values and ttls as the lines of JSON that `import` reads, to a new file or to standard output. */
 export const exportData: Handler = async (client, { positionals: [, path = ''], ...parsed }, { signal, output, json }) => {
-  const prefix = parsed.text('prefix')
+  const options = { prefix: parsed.text('prefix'), limit: MAX_PAGE, signal }
   let hasTtls = true
-  const scan = async (after?: Uint8Array): Promise<Page> => {
+  let [exported, leased] = [0, 0]
+  let firstRevision: number | undefined
+  let revision = 0
+  const pages = async function * (after?: Uint8Array): AsyncGenerator<readonly Row[]> {
     try {
-      return await client.scan({ prefix, after, limit: PAGE_ROWS, ttls: hasTtls, signal })
+      for await (const page of KvHandle.pagesOf(client as unknown as KvHandle, { ...options, after, ttls: hasTtls })) {
+        revision = page.revision
+        firstRevision ??= revision
+        after = page.rows.at(-1)?.key
+        // A lease belongs to a process that renews it. Without it, the key would be permanent.
+        const rows = page.rows.filter(({ lease }) => lease === 0)
+        exported += rows.length
+        leased += page.rows.length - rows.length
+        yield rows
+        if (page.more) output.err(json ? toJson({ written: exported }) : `${exported} keys`)
+      }
     } catch (error) {
       if (!hasTtls || !(error instanceof ProtocolVersionError)) throw error
       hasTtls = false
-      return await scan(after)
-    }
-  }
-  const first = await scan()
-  let page = first
-  let exported = 0
-  let leased = 0
-  const pages = async function * (end: string): AsyncGenerator<Buffer> {
-    while (true) {
-      exported += page.rows.length
-      leased += page.rows.filter(({ lease }) => lease !== 0).length
-      if (page.rows.length > 0) yield Buffer.from(page.rows.map(lineOf).join('\n') + end)
-      if (page.next === undefined) return
-      output.err(json ? toJson({ written: exported }) : `${exported} keys`)
-      page = await scan(page.next)
+      yield * pages(after)
     }
   }
   const isOutput = isStandardOutput(path)
-  if (!isOutput) await writeNewFile(path, 'export', pages('\n'))
+  if (!isOutput) await writeNewFile(path, 'export', linesOf(pages(), '\n'))
   // A reader such as `head` may have enough. The output itself fails the command for any other reason.
-  else if (!await printPieces(output, pages(''))) return 0
+  else if (!await printPieces(output, linesOf(pages(), ''))) return 0
 
-  const [firstRevision, revision] = [first.revision, page.revision]
   const when = firstRevision === revision ? `as of revision ${revision}` : `between revisions ${firstRevision} and ${revision}`
   const report = isOutput ? output.err : output.out
   report(json ? toJson({ exported, leased, firstRevision, revision }) : `exported ${exported} keys of ${client.namespace} ${when}`)
-  if (!hasTtls) {
-    const warning = 'A member is too old to report ttls, so the export lacks them. Upgrade the members, and export again'
+  const lack = !hasTtls ? 'report ttls, so the export lacks them' : firstRevision !== revision ? 'export one revision' : undefined
+  if (lack !== undefined) {
+    const warning = `A member is too old to ${lack}. Upgrade the members, and export again`
     output.err(json ? toJson({ warning }) : warning)
   }
-  if (json) return 0
-  if (firstRevision !== revision) output.err('The namespace changed during the export. For a copy as of one revision, use raftmesh backup')
-  if (leased > 0) output.err(`${leased} of the keys have a lease. An import stores them without one, so they do not expire`)
+  if (!json && leased > 0) output.err(`${leased} keys with a lease were left out, because an import would make them permanent`)
   return 0
 }
 
-function lineOf ({ key, value, ttl }: Row): string {
-  return toJson({ ...textField('key', key), ...textField('value', value), ttl })
+/**
+ * Marks the first and the last of several lines, so that an import notices a file that was cut between two lines. The marks are fields, and
+ * not lines of their own, because scripts expect a key in each line.
+ */
+async function * linesOf (pages: AsyncIterable<readonly Row[]>, end: string): AsyncGenerator<Buffer> {
+  let last: Row | undefined
+  let count = 0
+  for await (const rows of pages) {
+    const lines: string[] = []
+    for (const row of rows) {
+      if (last !== undefined) lines.push(lineOf(last, count++ === 0 ? 'start' : undefined))
+      last = row
+    }
+    if (lines.length > 0) yield Buffer.from(lines.join('\n') + end)
+  }
+  if (last !== undefined) yield Buffer.from(lineOf(last, count === 0 ? undefined : 'end') + end)
+}
+
+function lineOf ({ key, value, ttl }: Row, mark: 'start' | 'end' | undefined): string {
+  return toJson({ ...textField('key', key), ...textField('value', value), ttl, export: mark })
 }
 
 export const exportCommands = {

@@ -6,7 +6,7 @@ import { warnOnce } from '../../base/warn.js'
 import { isUnixSeconds } from '../shared/unix-seconds.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-import type { KeyValue, Value } from '../key-value.js'
+import type { KeyValue, Row, Value } from '../key-value.js'
 
 export interface ImportedEntry {
   readonly key: string | Uint8Array
@@ -35,7 +35,7 @@ const PLAUSIBLE_TTL_MS = 10_000
 
 /**
  * Writes existing data into a namespace, in batches. These are ordinary writes, so an import that was interrupted can simply be repeated.
- * Resolves with the number of entries.
+ * Resolves with the number of entries that it has written. It leaves out rows of another namespace that have a lease.
  *
  * @example
  *
@@ -67,6 +67,10 @@ export async function importEntries (
     onProgress?.(written)
   }
   for await (const entry of entries) {
+    if (isLeasedRow(entry)) {
+      warnOfLeases()
+      continue
+    }
     const size = sizeOf(entry.key) + sizeOf(entry.value)
     if (size > MAX_COMMAND_BYTES) {
       await write()
@@ -85,6 +89,15 @@ export async function importEntries (
   await write()
   if (ttls.count > 0) onTtls(ttls)
   return written
+}
+
+/** Recognizes a row of another namespace, such as those of `rows()`, whose key has a lease. */
+function isLeasedRow ({ modRevision, lease = 0 }: Partial<Omit<Row, keyof EntryToImport>> & EntryToImport): boolean {
+  return modRevision !== undefined && lease !== 0
+}
+
+export function warnOfLeases (): void {
+  warnOnce('RAFTMESH_LEASE_DROPPED', 'The import has left out keys that have a lease, because they would be permanent without it')
 }
 
 function warnOfShortTtls ({ count, shortestMs }: { count: number, shortestMs: number }): void {

@@ -5,7 +5,7 @@ import { JsonSource, stringOf } from '../../base/json-source.js'
 import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
 import { DECODE, fieldAdvice, marksEncoded } from './field-advice.js'
-import { checkTtl } from './import-entries.js'
+import { checkTtl, warnOfLeases } from './import-entries.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { SourceFields } from '../../base/json-source.js'
 import type { ImportedEntry } from './import-entries.js'
@@ -95,6 +95,8 @@ interface ParsedObject { readonly line: number, readonly fields: SourceFields, r
 class EntryParser {
   /** Whether all values so far are valid base64. Only `base64` causes a warning. Not updated if the caller has named a format. */
   #texts: 'unpadded base64' | 'base64' | 'other' = 'unpadded base64'
+  /** The first line of an export whose last line has not come yet. */
+  #openExport: number | undefined
 
   constructor (
     private readonly json: JsonSource, private readonly format: EntryFormat | undefined, private readonly ignored: readonly string[]
@@ -114,8 +116,9 @@ class EntryParser {
       const isResponse = isOpen || (fields.get('header')?.includes('"cluster_id":') === true && !fields.has('key'))
       if (isOpen && fields.has('rows')) yield * this.#response(lastPage = object, 'plain', ['rows', 'revision', 'next', 'nextBase64'])
       else if (isResponse) yield * this.#etcdResponse(object)
-      else yield this.#entry(object, this.format ?? formatOf(object, false))
+      else for (const entry of this.#entry(object, this.format ?? formatOf(object, false))) yield entry
     }
+    this.#checkExportEnded()
     const next = ['next', 'nextBase64'].find(name => lastPage?.fields.has(name) === true)
     if (next !== undefined && !this.ignored.includes('next')) {
       throw new InvalidArgumentError(`Line ${lastPage?.line} has only some of the keys ("${next}"): append the following pages, ` +
@@ -133,7 +136,7 @@ class EntryParser {
     for (let more = await json.read(() => !json.take(']')); more; more = await json.read(() => json.hasMore(']'))) {
       const object = await json.read(() => this.#object(false))
       format ??= formatOf(object, true)
-      yield this.#entry(object, format)
+      for (const entry of this.#entry(object, format)) yield entry
     }
   }
 
@@ -152,7 +155,15 @@ class EntryParser {
 
   async * #etcdResponse (response: ParsedObject): AsyncGenerator<ImportedEntry> {
     const { line, fields } = response
-    yield * this.#response(response, 'etcd', ['header', 'kvs', 'count', 'more'])
+    let hasValues: boolean | undefined
+    for await (const entry of this.#response(response, 'etcd', ['header', 'kvs', 'count', 'more'])) {
+      hasValues = hasValues === true || entry.value.length > 0
+      yield entry
+    }
+    if (hasValues === false && !this.ignored.includes('value')) {
+      throw new InvalidArgumentError(`Line ${line} has keys, but no values: run etcdctl get without --keys-only, ` +
+        'or store empty values with --ignore-field value (option ignoreFields)')
+    }
     if (fields.get('more') === 'true' && !this.ignored.includes('more')) {
       throw new InvalidArgumentError(`Line ${line} has only some of the keys ("more": true): run etcdctl get without --limit, ` +
         'or accept that with --ignore-field more (option ignoreFields)')
@@ -183,8 +194,25 @@ class EntryParser {
     return { line, fields, isOpen: false }
   }
 
-  #entry (object: ParsedObject, format: EntryFormat): ImportedEntry {
+  /** Takes the mark of the first or the last line of an export out of its fields. */
+  #takeMark ({ line, fields }: ParsedObject): void {
+    const mark = fields.get('export')
+    if (mark !== '"start"' && mark !== '"end"') return
+    if (mark === '"start"') this.#checkExportEnded()
+    this.#openExport = mark === '"start"' ? line : undefined
+    fields.delete('export')
+  }
+
+  #checkExportEnded (): void {
+    if (this.#openExport === undefined || this.ignored.includes('export')) return
+    throw new InvalidArgumentError(`Line ${this.#openExport} begins an export whose last line is missing, so keys may be missing: ` +
+      'export or copy it again. If you have removed lines on purpose, accept that with --ignore-field export (option ignoreFields)')
+  }
+
+  /** Returns no entry for a row with a lease. */
+  #entry (object: ParsedObject, format: EntryFormat): ImportedEntry[] {
     const { line, fields } = object
+    this.#takeMark(object)
     const key = format === 'etcd' ? bytesOf(object, 'key') : plainField(object, 'key')
     // etcd leaves out an empty value.
     const isEmpty = format === 'etcd' && !fields.has('value')
@@ -196,10 +224,11 @@ class EntryParser {
       return KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true || (isRow && ROW_FIELDS.includes(name))
     })
     if (isRow && (fields.get('lease') ?? '0') !== '0' && !this.ignored.includes('lease')) {
-      warnOnce('RAFTMESH_LEASE_DROPPED', 'Some of the imported keys had a lease. They are stored without one, so they do not expire')
+      warnOfLeases()
+      return []
     }
     const ttl = this.ignored.includes('ttl') ? undefined : ttlOf(object)
-    return ttl === undefined ? { key, value } : { key, value, ttl }
+    return [ttl === undefined ? { key, value } : { key, value, ttl }]
   }
 
   /**
