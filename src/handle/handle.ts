@@ -368,6 +368,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       kv: this,
       live: this.#live,
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
+      pagesOf: options => KvHandle.pagesOf(this, options),
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
       waitsOf: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
       countTickets: async (semaphore, permits, signal) => await this.ask({ type: 'tickets', semaphore, permits }, { signal }),

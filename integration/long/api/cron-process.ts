@@ -66,6 +66,7 @@ const methods: CronMethods = {
   subscribe: async ({ job, stopAt }) => {
     const cron = stopAt !== 'claim' ? cluster().cron : new Cron({
       waitForItems: async () => { throw new Error('not for cron') },
+      pagesOf: () => { throw new Error('not for cron') },
       newId: () => { throw new Error('Cron makes no ids') },
       renew: () => { throw new Error('not used') }, keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
       leaseWithGrace: () => { throw new Error('This worker has no grace') },

@@ -6,7 +6,7 @@ import { checkList } from '../../base/list-limits.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
 import { checkName } from '../shared/names.js'
-import { scanPages } from '../shared/follow-rows.js'
+import { scanRows } from '../shared/follow-rows.js'
 import { decodeRetention, Retention } from '../shared/retention.js'
 import { printAs } from '../../base/print-as.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
@@ -151,9 +151,12 @@ export class Config {
 
   async list ({ prefix = '', ...options }: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
     const entries: ConfigEntry[] = []
-    const revision = await scanPages(this.#context.kv, { ...options, prefix: this.#heads(prefix) }, rows => {
-      entries.push(...rows.flatMap(row => this.#entry(row) ?? []))
-    })
+    let revision = Infinity
+    for await (const page of this.#context.pagesOf({ ...options, prefix: this.#heads(prefix) })) {
+      entries.push(...page.rows.flatMap(row => this.#entry(row) ?? []))
+      // The pages of a member of 0.7.0 have revisions of their own.
+      revision = Math.min(revision, page.revision)
+    }
     return { entries, revision }
   }
 
@@ -163,7 +166,7 @@ export class Config {
   ): Promise<ConfigVersion[]> {
     if (limit !== Infinity) checkInteger(limit, 1, Number.MAX_SAFE_INTEGER, 'limit')
     const versions: ConfigVersion[] = []
-    const rows = this.#context.kv.rows({ ...options, prefix: this.#keys.history(key), reverse: true, limit: Math.min(limit, 1_000) })
+    const rows = scanRows(this.#context.kv, { ...options, prefix: this.#keys.history(key), reverse: true, limit: Math.min(limit, 1_000) })
     for await (const row of rows) {
       versions.push({ version: versionOf(row), revision: row.modRevision, ...decodeStored(row.value) })
       if (versions.length >= limit) break

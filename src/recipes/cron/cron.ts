@@ -14,6 +14,7 @@ import {
 import { Worker } from './worker.js'
 import { printAs } from '../../base/print-as.js'
 import { slowDown } from '../shared/waiting.js'
+import { scanRows } from '../shared/follow-rows.js'
 import type { Definition, JobProgress } from './types.js'
 import type { RunRecord, Seen } from './rows.js'
 import type {
@@ -260,7 +261,7 @@ export class Cron implements CronApi {
 
   /** Iterates over the runs of a job with their ticks, newest first. */
   async * #runs (name: string, pageSize: number, signal: AbortSignal | undefined): AsyncGenerator<readonly [number, RunRecord]> {
-    for await (const row of this.context.kv.rows({ prefix: runsPrefix(name), reverse: true, limit: pageSize, signal })) {
+    for await (const row of scanRows(this.context.kv, { prefix: runsPrefix(name), reverse: true, limit: pageSize, signal })) {
       const key = parseKey(row.key)
       const run = seen('run', row)
       if (key?.type === 'run' && run !== undefined) yield [key.tick, run.record]

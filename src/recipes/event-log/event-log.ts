@@ -9,6 +9,7 @@ import { decodeRetention, DEFAULT_RETENTION, encodeRetention, Retention } from '
 import { handleWatchError, lacksRoom, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
+import { scanRows } from '../shared/follow-rows.js'
 import type { EventLogKeys } from './event-log-rows.js'
 import type { Comparison, ReadOptions, Row, TxnOperation, Value, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -102,7 +103,7 @@ export class EventLog {
   async lastIndex (options?: AbortOptions): Promise<number> {
     warnOfIgnored(options, 'lastIndex')
     const { signal } = options ?? {}
-    for await (const row of this.#context.kv.rows({ prefix: this.#keys.events, reverse: true, limit: LAST, keysOnly: true, signal })) {
+    for await (const row of scanRows(this.#context.kv, { prefix: this.#keys.events, reverse: true, limit: LAST, keysOnly: true, signal })) {
       const index = indexOf(this.#keys, row)
       if (index !== undefined) return index
     }

@@ -1,6 +1,6 @@
 import type { ClaimContext, GrantedLease, OfGroup, OwnLease } from './granting-group.js'
 import type { Grant, GrantContext, KeepOptions } from './late-grant.js'
-import type { KeyValue, LeaseOptions, Watch, WatchOptions, WriteOptions } from '../key-value.js'
+import type { KeyValue, LeaseOptions, Page, ScanOptions, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
@@ -49,6 +49,8 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   readonly live: Pick<KeyValue, 'publish' | 'subscribe'>
   /** Like `kv.watch`, but a client begins at the leader. Followers learn of a commit later, unless another write follows it. */
   readonly watchUrgently?: (options: WatchOptions) => Promise<Watch>
+  /** Returns the pages of `kv.rows`, with their revisions. */
+  readonly pagesOf: (options: ScanOptions) => AsyncIterable<Pick<Page, 'rows' | 'revision'>>
   /** One long poll at the leader, which tells idle consumers in turn when to take. */
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
   /** Asks the leader how long the ready items of a queue have waited. */

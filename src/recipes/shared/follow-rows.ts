@@ -16,8 +16,18 @@ export interface RowFollower {
 /** A stale scan costs no round trip, and the watch then delivers what is missing. But the follower first sees rows that may be old. */
 interface FollowOptions extends Pick<ReadOptions, 'consistency'> { prefix: Key, signal: AbortSignal }
 
+/** Like `rows`, but each page is a read of its own. For a search that mostly ends within the first page, and needs no view. */
+export async function * scanRows (kv: Pick<KeyValue, 'scan'>, options: ScanOptions): AsyncGenerator<Row> {
+  for (let { after } = options; ;) {
+    const page = await kv.scan({ ...options, after })
+    yield * page.rows
+    if (page.next === undefined) return
+    after = page.next
+  }
+}
+
 /** Reports the rows of each page of a scan. Returns the revision after which a watch must start. */
-export async function scanPages (
+async function scanPages (
   kv: Pick<KeyValue, 'scan'>, options: ScanOptions, onPage: (rows: readonly Row[], isFirst: boolean) => void
 ): Promise<number> {
   let revision = Infinity
