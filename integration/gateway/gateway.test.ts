@@ -203,6 +203,8 @@ describe('recipes', () => {
     expect(await live.next()).toMatchObject({ event: 'live', data: { event: 'cheer' } })
     await live.close()
     expect(await http.json('/events', { at: 2 })).toEqual({ events: [{ index, event: 'goal' }] })
+    await http.json('/events', { method: 'POST', body: 'foul' })
+    expect(await http.json('/events?limit=1')).toEqual({ events: [{ index, event: 'goal' }], more: true })
   })
 })
 

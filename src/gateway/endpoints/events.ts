@@ -14,6 +14,7 @@ import type { Listening } from '../../recipes/event-log/event-log-listening.js'
 const tag = 'Events'
 const log = z.string().default('events').describe('Name of the event log')
 const event = z.object({ index: z.int().describe('Events are ordered by it'), ...bytesSchema('event', 'The event') })
+const more = z.literal(true).optional().describe('Further events follow. A page of large events has fewer than limit')
 
 async function * eventsOf (heard: Listening, after: number): AsyncGenerator<ServerEvent> {
   try {
@@ -78,7 +79,7 @@ export const eventEndpoints: readonly Endpoint[] = [
     answers: {
       200: {
         description: 'The oldest events. A stream has "event" for stored ones, whose id is their index, and "live" for others',
-        body: [z.object({ events: z.array(event) }), 'events']
+        body: [z.object({ events: z.array(event), more }), 'events']
       },
       ...overAnswer
     },
@@ -101,7 +102,9 @@ export const eventEndpoints: readonly Endpoint[] = [
       }
       const { after, limit } = query
       const found = await events.read({ after, limit, signal })
-      return { events: found.map(({ index, value }) => ({ index, ...toBytesFields('event', value) })) }
+      const page = { events: found.map(({ index, value }) => ({ index, ...toBytesFields('event', value) })) }
+      const last = found.at(-1)
+      return last !== undefined && await events.lastIndex({ signal }) > last.index ? { ...page, more: true } : page
     }
   })
 ]
