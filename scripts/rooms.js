@@ -68,7 +68,7 @@ export const layers = {
   'node-cron': { uses: ['recipes'] },
   'testing': { uses: ['raft', 'machine', 'recipes', 'api', 'node', 'create-node.ts'] },
   'cli': {
-    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'protocol', 'net', 'client', 'node', 'gateway', 'create-node.ts', 'offline'],
+    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'protocol', 'handle', 'net', 'client', 'node', 'gateway', 'create-node.ts', 'offline'],
     rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts']
   }
 }

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { parseCommand } from '../../src/cli/args.js'
 import { exportData } from '../../src/cli/commands/export.js'
 import { importData } from '../../src/cli/commands/import.js'
-import { createNode, ProtocolVersionError } from '../../src/index.js'
+import { createNode, importEntries, ProtocolVersionError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Parsed } from '../../src/cli/command.js'
 import type { KvHandle } from '../../src/handle/handle.js'
@@ -91,18 +91,51 @@ describe('export', () => {
     await expect(run('export', pathOf('all.jsonl'))).rejects.toThrow('exists already')
   })
 
-  it('says that the namespace changed between two pages, and that leases are not exported', async () => {
+  it('writes one state with its ttls, and says that it leaves out keys with a lease', async () => {
     await using lease = await cluster.lease()
-    for (let i = 0; i < 4; i++) await cluster.set(`busy/${i}`, 'x', { lease: lease.id })
-    const scan = cluster.scan.bind(cluster)
-    vi.spyOn(cluster, 'scan').mockImplementation(async options => {
-      await cluster.set('busy/0', 'changed')
-      return await scan({ ...options, limit: 2 })
+    for (const key of 'ab') await cluster.set(`busy/${key}`, 'x'.repeat(600_000))
+    await cluster.set('busy/c', 'permanent')
+    await cluster.set('busy/d', 'brief', { ttl: '1h' })
+    const { revision } = await cluster.set('busy/e', 'x', { lease: lease.id })
+    const handle = cluster as unknown as KvHandle
+    const ask = handle.ask.bind(handle)
+    vi.spyOn(handle, 'ask').mockImplementation(async (query, options) => {
+      const page = await ask(query, options)
+      await cluster.batch([{ type: 'delete', key: 'busy/c' }, { type: 'set', key: 'busy/d', value: 'changed', ttl: '9h' }])
+      return page
     })
-    const { out, err } = await run('export', pathOf('busy.jsonl'), '--prefix', 'busy/')
-    expect(out).toContain('between revisions')
-    expect(err).toMatch(/use raftmesh backup\n3 of the keys have a lease/)
+    const { out, err } = await run('export', '-', '--prefix', 'busy/')
+    expect(out.trim().split('\n').slice(2).map(line => JSON.parse(line) as unknown)).toEqual([
+      { key: 'busy/c', value: 'permanent' },
+      { key: 'busy/d', value: 'brief', ttl: expect.toSatisfy((ttl: number) => ttl > 1 && ttl <= 3_600_001), export: 'end' }
+    ])
+    expect(err).toContain(`exported 4 keys of ${NS} as of revision ${revision}\n1 keys with a lease were left out`)
   })
+
+  it('writes a file that import refuses if it is cut between two lines', async () => {
+    for (const key of 'abc') await cluster.set(`cut/${key}`, key)
+    const { out } = await run('export', '-', '--prefix', 'cut/')
+    const cut = out.slice(0, out.lastIndexOf('{'))
+    for (const text of [cut, cut + out]) {
+      pipeIn(text)
+      await expect(run('import', '-', '--prefix', 'copy/')).rejects.toThrow('Line 1 begins an export whose last line is missing')
+    }
+    expect(await cluster.keys({ prefix: 'copy/' })).toEqual([])
+    pipeIn(cut)
+    expect((await run('import', '-', '--ignore-field', 'export')).out).toContain('imported 2 keys')
+    pipeIn(out + out)
+    expect((await run('import', '-')).out).toContain('imported 6 keys')
+  })
+})
+
+it('importEntries leaves out the rows of a namespace that have a lease', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  await using lease = await cluster.lease()
+  await cluster.set('rows/held', '1', { lease: lease.id })
+  await cluster.set('rows/plain', '1')
+  expect(await importEntries(cluster, cluster.rows({ prefix: 'rows/' }))).toBe(1)
+  expect((await cluster.read('rows/held')).row?.lease).toBe(lease.id)
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('have a lease'), expect.anything())
 })
 
 describe('ttls', () => {
@@ -118,11 +151,11 @@ describe('ttls', () => {
     await cluster.increment('ttl/c', 1, { ttl: 2 ** 40 })
     await cluster.increment('ttl/c')
     await cluster.set('ttl/d', '4', { lease: lease.id })
-    expect((await run('export', pathOf('ttls.jsonl'), '--prefix', 'ttl/')).err).toContain('1 of the keys have a lease')
+    expect((await run('export', pathOf('ttls.jsonl'), '--prefix', 'ttl/')).err).toContain('1 keys with a lease were left out')
     expect((await run('import', pathOf('ttls.jsonl'), '--prefix', 'file/')).err).toContain('2 of the keys have a ttl')
     pipeIn(await readFile(pathOf('ttls.jsonl'), 'utf8'))
     await run('import', '-', '--prefix', 'pipe/')
-    for (const prefix of ['ttl/', 'file/ttl/', 'pipe/ttl/']) expect(await ttlsOf(prefix)).toEqual([nearly(HOUR), undefined, nearly(2 ** 40), undefined])
+    for (const prefix of ['file/ttl/', 'pipe/ttl/']) expect(await ttlsOf(prefix)).toEqual([nearly(HOUR), undefined, nearly(2 ** 40)])
   })
 
   it('count down without a write, and reach a client', async () => {

@@ -183,6 +183,7 @@ export const RISKS = [
 /** The tests that run a second time, with `spawnNode` in the place of `createNode`. `npm run test:risks` leaves out the long ones. */
 export const SPAWNED = [
   ...['call-options', 'import-export', 'json', 'kv', 'leases', 'locks', 'queues', 'quota', 'requests', 'ttl', 'values'].map(name => `api/${name}`),
+  'api/lists',
   ...['prefix', 'queues', 'rfc', 'sharing', 'waits'].map(name => `gateway/gateway-${name}`),
   ...[
     'cron', 'queue', 'queue-keys', 'queue-results', 'queue-workers', 'sessions', 'several-namespaces', 'shutdown', 'watchers'

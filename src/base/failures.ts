@@ -1,8 +1,9 @@
 /** Classifies the errors of failed attempts in one table. Only the outcome is not here, because each error carries its own. */
 import {
-  BusyError, ClosedError, DiskFullError, EncryptionKeyError, factsOf, ForeignClusterError, GroupFailedError, InvalidArgumentError, isError,
-  LeaseLostError, LeaseNotFoundError, MembershipError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError,
-  RaftMeshError, StoreCorruptError, StoreIOError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
+  BusyError, ClosedError, CompactedError, DiskFullError, EncryptionKeyError, factsOf, ForeignClusterError, GroupFailedError,
+  InvalidArgumentError, isError, LeaseLostError, LeaseNotFoundError, MembershipError, NamespaceDeletedError, NoLeaderError,
+  NotAuthorizedError, NotLeaderError, RaftMeshError, StoreCorruptError, StoreIOError, StorePoisonedError, UnavailableError,
+  UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
 import { CutOffError, HandleClosedError, NoPeerError, NotMemberError, RequestLostError, UnreachableError } from './request-errors.js'
 
@@ -54,6 +55,7 @@ const MEANINGS = new Map<unknown, Meaning>([
   [NotAuthorizedError, FINAL],
   [MembershipError, FINAL],
   [LeaseNotFoundError, FINAL],
+  [CompactedError, FINAL],
   // Space does not return within a request's timeout.
   [DiskFullError, { ...ANY, repeats: 'reads' }],
   [BusyError, { ...ANY, isTransient: true }],

@@ -1,4 +1,3 @@
-import type { RowsView, RowsViewOptions } from './kv/rows/rows-view.js'
 import type { Share } from '../base/async/scheduler.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 import type { KvChange, KvRow, QuotaRecord } from './kv/commands/kv-types.js'
@@ -157,12 +156,30 @@ export interface RowsOptions extends KeySpan {
   readonly reverse?: boolean
   /** Whether to leave the values out. All other fields of the rows are as always. A page also ends after many bytes of values were read. */
   readonly keysOnly?: boolean
-  /** Reads the rows as this view has them. The page is wrong unless the view is still open afterwards. */
-  readonly view?: RowsView | undefined
 }
 
 /** A page of rows. `more`: whether more rows follow. */
 export interface RowsPage { readonly rows: KvRow[], readonly more: boolean, readonly revision: number }
+
+export interface RowsViewOptions {
+  readonly span: KeySpan
+  readonly keysOnly?: boolean
+  /** The view also has the rows whose keys are this prefix and a key of the span. */
+  readonly companions?: Uint8Array | undefined
+  readonly onClose?: () => void
+}
+
+/** A span of rows as it was at one revision. The result of a read is valid only if the view is still open afterwards. */
+export interface RowsView {
+  readonly revision: number
+  readonly isOpen: boolean
+  page: (options: RowsOptions) => Promise<RowsPage>
+  /** See `KvState.rowNow`. */
+  row: (key: Uint8Array) => KvRow | undefined
+  /** Forgets the rows outside of a span. Returns false, and changes nothing, if the view does not have all of that span. */
+  narrow: (span: KeySpan) => boolean
+  close: () => void
+}
 
 /**
  * Gets every change in order, synchronously, whenever `apply` pauses or ends. So no read shows a change that it does not know. It must not

@@ -27,7 +27,7 @@ it('gives each class of error its meaning', () => {
   const classes: Record<string, string[]> = {}
   for (const [name, make] of ALL) (classes[describeMeaning(make())] ??= []).push(name.replace('Error', ''))
   // The meaning of all that the table does not name.
-  expect(classes['repeats all, works, member']).toHaveLength(16)
+  expect(classes['repeats all, works, member']).toHaveLength(15)
   delete classes['repeats all, works, member']
   expect(Object.entries(classes).map(([meaning, names]) => `${meaning}: ${names.sort().join(' ')}`).sort()).toMatchInlineSnapshot(`
     [
@@ -45,7 +45,7 @@ it('gives each class of error its meaning', () => {
       "repeats none, away, absent, holds: HandleClosed",
       "repeats none, away, member, transient, holds: CutOff NotMember",
       "repeats none, stranger, absent, holds: NamespaceDeleted",
-      "repeats none, works, member: InvalidArgument InvalidNamespace InvalidValue LeaseNotFound Membership MissingKey NotAuthorized QuotaExceeded Removed StorePermission TooLarge",
+      "repeats none, works, member: Compacted InvalidArgument InvalidNamespace InvalidValue LeaseNotFound Membership MissingKey NotAuthorized QuotaExceeded Removed StorePermission TooLarge",
       "repeats reads, works, member: DiskFull",
     ]
   `)

@@ -41,8 +41,7 @@ import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { CallLeader, LeaderCall, RequestOptions } from '../../protocol/leader-call.js'
 import type { Answer, LeaseTtl, Query, QueryType, RowWithTtl, WaitType } from '../../protocol/queries.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
-import type { RowsView } from '../../machine/kv/rows/rows-view.js'
-import type { KvState } from '../../machine/types.js'
+import type { KvState, RowsView } from '../../machine/types.js'
 
 /** The peer that sent a query. There is none if the query comes from this node's own program. */
 export interface QuerySender {
@@ -302,7 +301,8 @@ export class MemberQueries {
     const readPage = async (view?: RowsView): Promise<Answer<'rows'>> => {
       // Read before the page, in the same turn: the page then includes everything up to this index.
       const { appliedIndex: index } = kv
-      const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES, view })
+      const wanted = { ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES }
+      const page = await (view?.page(wanted) ?? kv.rows(wanted))
       this.#checkStillOpen(group)
       if (query.ttls !== true) return { ...page, index, age }
       const rows = await this.#withTtls(page, readable, view)

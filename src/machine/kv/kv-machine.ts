@@ -28,7 +28,7 @@ import { PageBuilder, readNames, readRange } from './store/read-rows.js'
 import { KvTables } from './store/kv-tables.js'
 import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
-import { RowsView } from './rows/rows-view.js'
+import { PastRows } from './rows/past-rows.js'
 import { RunningFingerprint } from './rows/running-fingerprint.js'
 import { hashKey } from './rows/hashes.js'
 import { decodeFingerprint, decodeMeta } from './rows/kv-rows.js'
@@ -61,13 +61,13 @@ import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Region } from './rows/name-index.js'
-import type { RowsViewOptions } from './rows/rows-view.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { KvRow, QuotaRecord } from './commands/kv-types.js'
-import type { Cell, NamedCell, Overlay, TableSpan } from './rows/overlay.js'
+import type { Cell, Layer, NamedCell, Overlay, TableSpan } from './rows/overlay.js'
 import type {
-  HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, RestoreChecks
+  HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, RestoreChecks, RowsView,
+  RowsViewOptions
 } from '../types.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
@@ -149,7 +149,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #quota: Uint8Array | undefined
   #absorbedRevision = 0
   /** Undefined while no view is open. */
-  #views: Set<RowsView> | undefined
+  #views: Set<PastRows> | undefined
 
   constructor (options: KvMachineOptions) {
     this.#store = options.store
@@ -648,10 +648,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   async openView (options: RowsViewOptions): Promise<RowsView> {
     while (!this.#unstage(this.#serving)) await this.#serving.turn()
-    return new RowsView({
+    return new PastRows({
       revision: this.#revision,
       // Not `rowNow`, which shows staged cells before the view has saved their rows.
       row: (name, key, withoutValue) => (withoutValue ? this.#cellWithoutValue(name, key) : this.cell(name, 'row', key))?.row,
+      page: (page, top) => this.#reported(this.#page(page, top)),
       onResize: (view, bytes) => {
         if (bytes > 0) (this.#views ??= new Set()).add(view)
         else if (this.#views?.delete(view) === true && this.#views.size === 0) this.#views = undefined
@@ -732,19 +733,19 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (tables === this.#tables) this.#names.loaded(region, names)
   }
 
-  async #page ({ limit, maxBytes, keysOnly, view, ...span }: RowsOptions): Promise<RowsPage> {
+  async #page ({ limit, maxBytes, keysOnly, ...span }: RowsOptions, top?: Layer): Promise<RowsPage> {
     const share = this.#serving
     while (!this.#unstage(share)) await share.turn()
-    const revision = view?.revision ?? this.#revision
+    const revision = this.#revision
     if (limit < 1) return { rows: [], more: true, revision }
     const page = new PageBuilder(limit, maxBytes, keysOnly === true)
     // Each waiter for a lock reads a short page. A scan of the store would step over the tombstones of all earlier tickets.
     const known = limit < MAX_CELLS_NOW ? this.#names.keys({ table: 'row', ...span }, limit + 1, span.reverse) : undefined
-    if (known !== undefined && (view?.size ?? 0) === 0) {
+    if (known !== undefined && (top?.size ?? 0) === 0) {
       for (const key of known) if (!page.add(this.#indexedCell('row', key))) break
       return page.finish(revision)
     }
-    const layers = view === undefined ? this.#layers : [...this.#layers, view]
+    const layers = top === undefined ? this.#layers : [...this.#layers, top]
     for await (const cells of this.#tables.scan(layers, { table: 'row', limit: limit + 1, ...span, share })) {
       if (!cells.every(cell => page.add(cell))) break
     }

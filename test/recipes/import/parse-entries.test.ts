@@ -158,8 +158,14 @@ it('reads the rows and the pages of GET /v1/kv, and warns of a lease', async () 
   }
   await expectEntries(JSON.stringify(pages[0]), [['a', '1']], { ignoreFields: ['next'] })
   expect(warn).not.toHaveBeenCalled()
-  await expectEntries(linesOf(rows.map(row => ({ ...row, lease: 9 }))), expected)
-  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('had a lease'), expect.objectContaining({ code: 'RAFTMESH_LEASE_DROPPED' }))
+  await expectEntries(linesOf([{ ...rows[0], lease: 9 }, rows[1]]), [['b', '2']])
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('have a lease'), expect.objectContaining({ code: 'RAFTMESH_LEASE_DROPPED' }))
+})
+
+it('refuses a response of etcd that has only keys', async () => {
+  const file = JSON.stringify({ header, kvs: [{ key: 'YQ==' }], count: 1 })
+  await expect(collect(parseEntries(Readable.from([file])))).rejects.toThrow('without --keys-only')
+  await expectEntries(file, [['a', '']], { ignoreFields: ['value'] })
 })
 
 it('is a step of a pipeline, and ends with its signal', async () => {

@@ -3,25 +3,18 @@ import { cellName, namesOf, sizeOf } from './overlay.js'
 import { SortedNames } from './sorted-names.js'
 import type { Cell, Layer } from './overlay.js'
 import type { KvRow } from '../commands/kv-types.js'
-import type { KeySpan } from '../../types.js'
+import type { KeySpan, RowsOptions, RowsPage, RowsView, RowsViewOptions } from '../../types.js'
 
 /** An open view counts as this many bytes besides its cells. This bounds the number of views, each of which every write must check. */
 const VIEW_BYTES = 256 * 1024
-
-export interface RowsViewOptions {
-  readonly span: KeySpan
-  readonly keysOnly?: boolean
-  /** The view also has the rows whose keys are this prefix and a key of the span. */
-  readonly companions?: Uint8Array | undefined
-  readonly onClose?: () => void
-}
 
 /** The parts of the machine that a view uses. */
 export interface ViewedRows {
   readonly revision: number
   readonly row: (name: string, key: Uint8Array, withoutValue: boolean) => KvRow | undefined
+  readonly page: (options: RowsOptions, top: Layer) => Promise<RowsPage>
   /** Gets the size of the view whenever it changes, and 0 when the view closes. */
-  readonly onResize: (view: RowsView, bytes: number) => void
+  readonly onResize: (view: PastRows, bytes: number) => void
 }
 
 /**
@@ -30,7 +23,7 @@ export interface ViewedRows {
  *
  * It is no snapshot of the store, which would keep the old files of all namespaces on the disk for as long as a reader likes.
  */
-export class RowsView implements Layer {
+export class PastRows implements RowsView, Layer {
   readonly revision: number
   readonly #saved = new Map<string, Cell>()
   #names = new SortedNames([])
@@ -54,7 +47,8 @@ export class RowsView implements Layer {
     return this.#names.between(first, end, reverse)
   }
 
-  /** Returns a row of the view. It may block this thread while the store reads from the disk. */
+  async page (options: RowsOptions): Promise<RowsPage> { return { ...await this.rows.page(options, this), revision: this.revision } }
+
   row (key: Uint8Array): KvRow | undefined {
     const name = cellName('row', key)
     return this.#saved.has(name) ? this.#saved.get(name)?.row : this.rows.row(name, key, false)
@@ -72,7 +66,6 @@ export class RowsView implements Layer {
     this.rows.onResize(this, this.#bytes += sizeOf(cell))
   }
 
-  /** Forgets the rows outside of a span. Returns false, and changes nothing, if the view does not have all of that span. */
   narrow (span: KeySpan): boolean {
     const [old, { first, end }] = [this.#span, namesOf({ table: 'row', ...span })]
     if (!this.isOpen || first < old.first || end > old.end || first > end) return false
