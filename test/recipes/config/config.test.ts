@@ -3,7 +3,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, InvalidArgumentError, NotFoundError, UnknownOutcomeError } from '../../../src/errors.js'
 import { World } from '../support/world.js'
 import type { Config, ConfigEvent } from '../../../src/recipes/config/config.js'
-import type { Page } from '../../../src/recipes/key-value.js'
 
 let world: World
 let config: Config
@@ -221,10 +220,12 @@ describe('configuration', () => {
 })
 
 describe('a list of several pages', () => {
-  it('has the lowest revision of its pages, because they may come from different members', async () => {
+  it('has the lowest revision of its pages, because a member of 0.7.0 reads each from its present state', async () => {
     const client = world.client()
-    const pages = [{ rows: [], revision: 100, age: 0, next: Uint8Array.of(1) }, { rows: [], revision: 50, age: 0, next: Uint8Array.of(2) }, { rows: [], revision: 70, age: 0, next: undefined }]
-    client.scan = async () => pages.shift() as Page
-    expect(await client.config('shop').list({ consistency: 'stale' })).toEqual({ entries: [], revision: 50 })
+    await world.run(config.create('a', '1'))
+    const { rows } = await world.run(client.scan({ prefix: '\0config/shop', limit: 1 }))
+    const pages = [100, 50, 70].map(revision => ({ rows, revision, more: revision !== 70 }))
+    client.ask = async () => pages.shift() as never
+    expect(await client.config('shop').list({ consistency: 'stale' })).toMatchObject({ revision: 50 })
   })
 })
