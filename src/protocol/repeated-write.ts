@@ -32,8 +32,15 @@ export class WriteSender {
 /** Returns the part of an id that all writes of a sender share. */
 export const senderOfId = (id: string): string => id.slice(0, 16)
 
-/** Where a copy goes. `committed`: an index that this group has committed. Without it, a new write gets no id. */
-export interface Destination { readonly peer: string, readonly clusterId: string | undefined, readonly committed: number | undefined }
+/** Where a copy goes. */
+export interface Destination {
+  readonly peer: string
+  readonly clusterId: string | undefined
+  /** An index that this group has committed. Without it, a new write gets no id. */
+  readonly committed: number | undefined
+  /** The sender leads. Its own log tells it the outcome, so the write keeps its place without an id. */
+  readonly isHere?: boolean
+}
 
 /**
  * The copies of one write, at the client or member that sends them. They share an id, so the group applies at most one.
@@ -82,13 +89,13 @@ export class RepeatedWrite implements OrderedWrite {
   }
 
   /** Call it right before a copy is sent. Returns the id of that copy. Without one, it is not repeated once it may be done. */
-  begin ({ peer, clusterId, committed }: Destination): WriteId | undefined {
+  begin ({ peer, clusterId, committed, isHere = false }: Destination): WriteId | undefined {
     const { sender } = this
     if (this.#doubts.length === 0) {
       this.#clusterId = clusterId
       this.#id = this.needsIndex && committed !== undefined ? { id: sender.nextId(), after: committed, leftOut: [] } : this.given
     } else if (clusterId !== this.#clusterId) throw this.#unknown()
-    this.#isAwaited = this.#id !== undefined
+    this.#isAwaited = isHere || this.#id !== undefined
     if (this.#isAwaited) sender.order.sent(this, peer)
     else sender.order.remove(this)
     return this.#id
@@ -101,7 +108,8 @@ export class RepeatedWrite implements OrderedWrite {
       return error
     }
     const isIdRefusal = this.needsIndex && refusesId(error)
-    const isAway = isIdRefusal || holdsWrites(error)
+    const isLastCopy = this.#id === undefined && error instanceof RaftMeshError && error.outcome === 'unknown'
+    const isAway = isIdRefusal || (holdsWrites(error) && !isLastCopy)
     this.#returned(isAway ? error as Error : undefined)
     if (!isAway || !(error instanceof RaftMeshError)) return error
     this.#isIdRefused ||= isIdRefusal

@@ -23,8 +23,6 @@ export class WriteOrder {
   /** See `Propose.round` in command.proto. */
   get round (): number { return this.#round }
 
-  get isEmpty (): boolean { return this.#open.size === 0 }
-
   add (write: OrderedWrite): void {
     this.#open.add(write)
     if (this.#held.size > 0) this.#held.add(write)

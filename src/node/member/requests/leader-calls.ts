@@ -53,7 +53,7 @@ export function callLeader<T> (
     } else {
       // A leader needs no id for a new write, because its own log tells it the outcome. A follower's write needs one to keep its place.
       const committed = (isHere && hasBegunAsLeader) || copies === undefined ? undefined : committedIndexOf(init)
-      const once = copies?.begin({ peer: peer.toString(), clusterId: member.clusterId, committed })
+      const once = copies?.begin({ peer: peer.toString(), clusterId: member.clusterId, committed, isHere })
       if (isHere) {
         const late = (): Error => notSeenToCommit(what, member, options)
         return await bounded(call.here(group, ms), { deadlines, ms, signal, late, aborted: reason => givenUpError(what, reason) })

@@ -94,10 +94,8 @@ export class MemberWrites {
   }
 
   #callWith (write: PendingWrite, kv: boolean, options: RequestOptions, elsewhere: boolean): Promise<Proposed> {
-    const { member: { namespace, leading }, node, openGroup } = this.init
-    // A new write on the leader gets no id, so it needs no copies unless it must wait for earlier writes.
-    const staysHere = leading && options.once === undefined && this.#sender?.order.isEmpty !== false
-    const copies = elsewhere && isFirstHop(options) && !staysHere
+    const { member: { namespace }, node, openGroup } = this.init
+    const copies = elsewhere && isFirstHop(options)
       ? new RepeatedWrite(this.#sender ??= new WriteSender(node), `a write in ${namespace}`, options.once)
       : undefined
     const idOfCopy = (): WriteId | undefined => copies === undefined ? options.once : copies.id

@@ -6,18 +6,22 @@ import type { SimNode } from '../sim-node.js'
 import type { RunOptions } from '../world.js'
 import type { Cluster } from '../../../../src/api/api.js'
 
-export const FAILURES = ['crashes', 'freezes', 'is cut off from the members', 'is cut off from the client', 'hands over', 'stops'] as const
+/** After these, the program on the leader can still reach the group. */
+const PASSING = ['is cut off from the client', 'is cut off for a while', 'hands over'] as const
+export const FAILURES = ['crashes', 'freezes', 'is cut off from the members', 'stops', ...PASSING] as const
 export type Failure = typeof FAILURES[number]
 
 const LIMIT_MS = 60_000
 const WRITES = 40
+/** Long enough for an election. */
+const CUT_MS = 3_000
 /** Time for the replay to reach a write whose caller has its response. */
 const REPLAY_MS = 200
 
 /** The results of one caller's writes, in the order of its calls. An error stands as its text. */
 export type Results = Array<number | string>
 
-/** Three members and a client. All but the leader write without waiting for responses, while the leader fails. */
+/** Three members and a client. They write without waiting for responses, while the leader fails. */
 export class OrderWorld extends World {
   private readonly name = this.plan.namespaces[0].name
 
@@ -34,7 +38,7 @@ export class OrderWorld extends World {
       return isClient || hosts.get(this.name)?.writes.committed !== undefined
     }))
     const leader = this.nodes.find(({ hosts }) => hosts.get(this.name)?.leading) as SimNode
-    const callers = this.nodes.filter(node => node !== leader)
+    const callers = this.nodes.filter(node => node !== leader || PASSING.some(passing => passing === failure))
     const runs = this.await('the callers are ready', LIMIT_MS, async () => await Promise.all(callers.map(async node => {
       return await this.prepare(node, node.isClient ? findingClient(node, node.shared, this.name) : this.clusterOf(node))
     })))
@@ -76,15 +80,18 @@ export class OrderWorld extends World {
   }
 
   protected strike (leader: SimNode, failure: Failure): void {
-    const cut = (others: readonly SimNode[]): void => {
-      for (const other of others) for (const [a, b] of [[leader, other], [other, leader]]) this.mesh.cutWay(a, b, true)
-    }
+    const ways = (others: readonly SimNode[]): SimNode[][] => others.flatMap(other => [[leader, other], [other, leader]])
+    const cut = (others: readonly SimNode[]): void => { for (const [a, b] of ways(others)) this.mesh.cutWay(a, b, true) }
+    const members = this.nodes.filter(node => node !== leader && !node.isClient)
     const fail = (error: Error): void => { this.fail(`the leader ${failure}`, error.message) }
     this.trace(`${leader.name} ${failure}`)
     switch (failure) {
       case 'crashes': return leader.crash()
       case 'freezes': return leader.alive.pause()
-      case 'is cut off from the members': return cut(this.nodes.filter(node => node !== leader && !node.isClient))
+      case 'is cut off from the members': return cut(members)
+      case 'is cut off for a while':
+        this.scheduler.after(CUT_MS, () => { for (const [a, b] of ways(members)) this.mesh.healWay(a, b) })
+        return cut(members)
       case 'is cut off from the client': return cut(this.clients)
       case 'hands over': return void this.clusterOf(leader).transferLeadership().catch(fail)
       case 'stops': return void leader.stop().catch(fail)
