@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { createNode, InvalidArgumentError, InvalidValueError } from '../../src/index.js'
@@ -57,22 +54,6 @@ describe('keys with a ttl', () => {
     expect(performance.now() - start).toBeGreaterThanOrEqual(400)
     await deleted(watch, 2_500 - first.length)
     expect(await client.keys({ prefix: 'many/' })).toEqual([])
-  })
-
-  it('expire after a restart, without another write', async () => {
-    const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-ttl-'))
-    const options = { preset: 'local', bootstrap: { mode: 'force' } } as const
-    const first = await createNode({ dataDir })
-    const { revision } = await (await first.join(NS, options)).set('k', 'v', { ttl: 1_000 })
-    await first.stop()
-    const second = await createNode({ dataDir })
-    try {
-      await using watch = await (await second.join(NS, options)).watch({ revision })
-      expect(await deleted(watch, 1)).toEqual(['k'])
-    } finally {
-      await second.stop()
-      await rm(dataDir, { recursive: true, force: true })
-    }
   })
 
   it('refuse a ttl that makes no sense', async () => {

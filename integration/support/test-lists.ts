@@ -91,6 +91,7 @@ export const SLOW = [
   'integration/kinds/catch-up-progress.test.ts',
   'integration/kinds/crowded-node.test.ts',
   'integration/kinds/dead-letters.test.ts',
+  'integration/kinds/downtime.test.ts',
   'integration/kinds/http-restart.test.ts',
   'integration/kinds/leaked-connections.test.ts',
   'integration/kinds/lost-voter.test.ts',

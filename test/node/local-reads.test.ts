@@ -34,7 +34,7 @@ function opened (learners: string[], clock = new ManualClock()): {
   const member = { namespace: '/raft/t', group, upToDateAt: -Infinity, checkOpen: () => {}, whenGroup: async () => group }
   const readIndex = vi.fn(async () => 99)
   const kv = new LocalKv({ member, clock, options: resolveJoinOptions(), readIndex } as unknown as LocalKvInit)
-  kv.open(group, state as unknown as KvState)
+  kv.open(group, state as unknown as KvState, { stored: undefined, store: () => {} })
   return {
     kv,
     configure: (index, learners) => {

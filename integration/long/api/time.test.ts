@@ -41,7 +41,7 @@ describe('time in a group', () => {
     await group.cluster('b').set('k', 'v', { ttl: 200 })
     await group.cluster('b').deleteRange({ prefix: '\0' })
     const jobs = group.cluster('b').queue('jobs')
-    await jobs.pushMany([{ value: 'date', at: Date.now() + HOUR }, { value: 'delay', delay: HOUR }])
+    await jobs.pushMany([{ value: 'date', at: Date.now() + HOUR }, { value: 'delay', delay: 3 * HOUR }])
     await jobs.push('past', { at: new Date(0) })
     expect(await jobs.counts()).toMatchObject({ ready: 1, delayed: 2 })
     await expect.poll(async () => await group.cluster('b').get('k'), { timeout: 20_000 }).toBeUndefined()

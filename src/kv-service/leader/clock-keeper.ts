@@ -7,10 +7,12 @@ import { needsTime } from '../../machine/kv/definitions/kv-command.js'
 import { decodeClock, NOW_KEY, TIMES } from '../../machine/kv/rules/clock.js'
 import { peerOf } from '../../wire/index.js'
 import { DateKeeper } from './date-keeper.js'
+import { Downtime } from './downtime.js'
 import { DueShares } from './due-shares.js'
 import { DueWatcher, lookAgainIn, TICK_GAP_MS } from './due-watcher.js'
 import { MemberClock } from './member-clock.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
+import type { ClockEstimate, OriginNote } from './downtime.js'
 import type { TimedGroup } from './due-watcher.js'
 import type { ClockReading } from './member-clock.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -25,13 +27,16 @@ const FIRST_STORE_MS = 1_000
 const TICK = encodeKvCommand({ type: 'tick' })
 
 /** The clocks of a member, as it tells them to another one. `wall`: its time of day, in ms since 1970. */
-export interface MemberClocks { readonly wall: number, readonly reading?: ClockReading | undefined }
+export interface MemberClocks {
+  readonly wall: number, readonly reading?: ClockReading | undefined, readonly estimate?: ClockEstimate | undefined
+}
 
 export interface ClockKeeperInit {
   readonly group: TimedGroup
   readonly state: Pick<KvState, 'observe' | 'rowNow' | 'rows'>
   readonly clock: Clock
   readonly log: Log
+  readonly origin: OriginNote
   /** Tells a peer this member's clocks, and resolves with its own. */
   readonly exchange: (peer: string, own: MemberClocks) => Promise<MemberClocks>
 }
@@ -39,6 +44,10 @@ export interface ClockKeeperInit {
 /** The state of a member while it leads in `term`. `tickedAt`: the time of the last tick that it has proposed. */
 interface Leading {
   readonly term: number, readonly times: DueWatcher, readonly shares: DueShares, readonly dates: DateKeeper, tickedAt: number
+  /** Set until the downtime is counted. A stamp before that would forfeit it. */
+  counting?: Promise<void> | undefined
+  /** Set until what has become due during the downtime is handled too. */
+  resuming?: Promise<void> | undefined
 }
 
 /**
@@ -47,15 +56,18 @@ interface Leading {
  */
 export class ClockKeeper {
   readonly #time: MemberClock
+  readonly #downtime: Downtime
   /** Monotonic time in ms. */
   readonly #startedAt: number
   #leading: Leading | undefined
   /** Whether this member must still compare its clock with others. That waits until a time is stored. */
   #mustCompare = false
+  #isClosed = false
   readonly #stopObserving: () => void
 
   constructor (private readonly init: ClockKeeperInit) {
     this.#time = new MemberClock(init.state, init.clock)
+    this.#downtime = new Downtime(init)
     this.#startedAt = init.clock.now()
     this.#stopObserving = init.state.observe({
       changed: changes => { this.#changed(changes) },
@@ -68,15 +80,26 @@ export class ClockKeeper {
     })
   }
 
-  get clocks (): MemberClocks { return { wall: this.#wall(), reading: this.#time.reading(this.#leading?.term) } }
+  get clocks (): MemberClocks {
+    return { wall: this.#wall(), reading: this.#time.reading(this.#leading?.term), estimate: this.#downtime.estimate }
+  }
+
+  get mayBeOverdue (): boolean { return this.#downtime.mayBeOverdue }
+
+  /** After a restart, reads wait for this, so that they find no key that has expired meanwhile. Ask only when the state is current. */
+  get overdue (): Promise<void> | undefined { return this.#downtime.overdue }
+
+  /** The same for the writes that this member gets as the leader. */
+  get resuming (): Promise<void> | undefined { return this.#leading?.resuming }
 
   /** See {@link DateKeeper.checking}. */
   get checkingDates (): Promise<void> | undefined { return this.#leading?.dates.checking }
 
-  /** Takes a reading of another member, or of this member's last run. */
+  /** Takes a reading of another member. */
   offer (reading: ClockReading | undefined): void {
     if (reading === undefined || !(reading.now < MAX_TIME)) return
     this.#time.offer(reading)
+    this.#noteSoon()
     this.#leading?.times.kick()
   }
 
@@ -107,6 +130,9 @@ export class ClockKeeper {
   time (): number { return this.#time.now(this.#leading?.term) }
 
   close (): void {
+    this.#note(true)
+    this.#isClosed = true
+    this.#downtime.close()
     this.#stopLeading()
     this.#stopObserving()
     this.#mustCompare = false
@@ -123,7 +149,31 @@ export class ClockKeeper {
       shares: new DueShares(TIMES, this.init),
       dates: new DateKeeper({ group, state, clock, log, askWall: async peer => (await this.#exchange(peer))?.wall })
     }
+    if (this.#downtime.estimate !== undefined) {
+      leading.counting = this.#countDowntime(leading).catch((error: unknown) => { log('no downtime is counted: %s', messageOf(error)) })
+      leading.resuming = leading.counting.then(async () => { if (leading === this.#leading) await this.overdue })
+      void leading.resuming.then(() => { leading.counting = leading.resuming = undefined })
+    }
     return leading
+  }
+
+  async #countDowntime (leading: Leading): Promise<void> {
+    const row = this.init.state.rowNow(NOW_KEY)
+    if (row === undefined) return
+    const now = await this.#downtime.agree(decodeClock(row.value).term, async voter => (await this.#exchange(peerOf(voter)))?.estimate)
+    if (leading === this.#leading) this.offer({ revision: row.modRevision, now })
+  }
+
+  #noteSoon (): void { queueMicrotask(() => { this.#note(false) }) }
+
+  #note (isLast: boolean): void {
+    if (this.#isClosed) return
+    try {
+      const row = this.init.state.rowNow(NOW_KEY)
+      if (row !== undefined) this.#downtime.note({ term: decodeClock(row.value).term, now: this.time() }, isLast)
+    } catch (error) {
+      this.init.log('the time of the clock is not noted: %s', messageOf(error))
+    }
   }
 
   #stopLeading (): void {
@@ -141,6 +191,7 @@ export class ClockKeeper {
   #written ({ key, value }: KvRow): void {
     if (equalBytes(key, NOW_KEY)) {
       this.#time.applied(decodeClock(value).term)
+      this.#noteSoon()
       if (this.#mustCompare) this.#compareSoon()
       return
     }
@@ -183,9 +234,10 @@ export class ClockKeeper {
     const { group, clock } = this.init
     if (due === Infinity) return Infinity
     if (commandSetOf(group.status().configuration) < NEEDED_SETS.kvCommands) return lookAgainIn(0)
+    if (leading.counting !== undefined) await leading.counting
     const { stored } = this.#time
     const now = this.#time.now(leading.term)
-    // A crash of all members loses the time that is not stored. Runs that are always short must advance the clock too.
+    // A crash of all members may lose the time that is not stored. Runs that are always short must advance the clock too.
     const ranBeforeStored = clock.now() - this.#startedAt - (now - stored)
     const storeAt = stored + Math.min(lookAgainIn(due - stored), Math.max(FIRST_STORE_MS, Math.ceil(ranBeforeStored)))
     const at = Math.min(storeAt, due <= leading.tickedAt ? due : Math.max(due, leading.tickedAt + TICK_GAP_MS))

@@ -14,7 +14,7 @@ interface Anchor { readonly now: number, readonly at: number }
  * The member notes when it has applied the stored time, and adds what has passed since by its monotonic clock. It has applied that time
  * after it was stamped, so the estimate never gains on real time and nothing is early.
  *
- * A member that was down or cut off has applied the time late. It catches up by a reading of another member, or of its own last run. A
+ * A member that was down or cut off has applied the time late. It catches up by a reading of another member. A
  * reading counts only for the same stored time, because a leader that was behind may have stored another one since.
  */
 export class MemberClock {

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, messageOf, UnknownOutcomeError } from '../../errors.js'
+import { bounded } from '../../base/async/signals.js'
 import { prefixRange } from '../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { encodeKvCommand, isPlainWrite, quotaBudget } from '../../machine/index.js'
@@ -17,9 +18,10 @@ import { QuotaCounter } from '../leader/quota-counter.js'
 import { CRON_ROWS } from '../../machine/kv/commands/kv-types.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { TicketCounter } from './ticket-counter.js'
+import type { Deadlines } from '../../base/async/signals.js'
 import type { Share } from '../../base/async/scheduler.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
-import type { ClockReading } from '../leader/member-clock.js'
+import type { OriginNote } from '../leader/downtime.js'
 import type { WorkReading } from '../leader/work-reading.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
@@ -37,6 +39,7 @@ export interface LocalKvInit extends FreshStateInit {
   readonly options: Pick<ResolvedJoinOptions, 'history' | 'fixedLimits' | 'machine' | 'timings'>
   readonly log: Log
   readonly share: Share
+  readonly deadlines: Deadlines
   readonly onRead?: () => void
   readonly makeScheduler: () => CronScheduler
   readonly exchangeClocks: ClockKeeperInit['exchange']
@@ -125,8 +128,8 @@ export class LocalKv {
     }
   }
 
-  /** This member's time of the replicated clock. Undefined while no KV is open, or if the group has never stored a time. */
-  get clockReading (): ClockReading | undefined { return this.#open?.time.clocks.reading }
+  /** See {@link ClockKeeper.resuming}. */
+  get resuming (): Promise<void> | undefined { return this.#open?.time.resuming }
 
   /** See {@link ClockKeeper.stamp}. */
   stamp (write: PendingWrite): Uint8Array {
@@ -151,13 +154,11 @@ export class LocalKv {
     return write.commands.some(one => !isPlainWrite(one.bytes) && hasDatedPush(one.decoded)) ? checking : undefined
   }
 
-  /** `lastReading`: the {@link clockReading} at the end of this member's last run. */
-  open (group: GroupHandle, state: KvState, lastReading?: ClockReading): void {
+  open (group: GroupHandle, state: KvState, origin: OriginNote): void {
     const { clock, log, makeScheduler, exchangeClocks } = this.init
     const feed = new ChangeFeed(state)
     const cron = new CronOnDemand({ state, feed, makeScheduler, prefix: CRON_ROWS, log })
-    const time = new ClockKeeper({ group, state, clock, log, exchange: exchangeClocks })
-    time.offer(lastReading)
+    const time = new ClockKeeper({ group, state, clock, log, origin, exchange: exchangeClocks })
     this.#open = { group, state, feed, cron, time, tickets: new TicketCounter(state), readableFrom: 0 }
     followAdmission(this.#open, group)
   }
@@ -221,7 +222,18 @@ export class LocalKv {
   readable (wanted: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
     this.#readAt = this.init.clock.now()
     this.init.onRead?.()
-    return whenFresh(this.init, () => this.#open, wanted, options, readableOf)
+    const fresh = whenFresh(this.init, () => this.#open, wanted, options, readableOf)
+    return this.#open?.time.mayBeOverdue === false || wanted.consistency === 'stale' ? fresh : this.#afterOverdue(fresh, wanted, options)
+  }
+
+  async #afterOverdue (fresh: Promise<ReadableKv>, wanted: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
+    const { clock, deadlines } = this.init
+    const endsAt = clock.now() + options.timeoutMs
+    const readable = await fresh
+    const overdue = this.#open?.time.overdue
+    if (overdue === undefined) return readable
+    await bounded(overdue, { deadlines, ms: (endsAt - clock.now()) / 2, signal: options.signal })
+    return await whenFresh(this.init, () => this.#open, wanted, { ...options, timeoutMs: Math.max(0, endsAt - clock.now()) }, readableOf)
   }
 
   #leaderServices (open: OpenKv): LeaderServices { return open.leader ??= makeLeaderServices(open, this.init) }

@@ -181,6 +181,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
         const consistency = access.waitsFor === undefined ? 'linearizable' : 'stale'
         if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal, consistency })
       },
+      resuming: () => this.kv.resuming,
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
     }
     this.callLeader = (call, limits) => callLeaderWith(calls, call, limits)
@@ -192,6 +193,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.machineQueries = options.query && new MachineQueries({ member, clock, options, readIndex, share, deadlines: node.deadlines })
     this.kv = new LocalKv({
       member, clock, options, log, readIndex, share,
+      deadlines: node.deadlines,
       onRead: () => { this.noteUse() },
       makeScheduler: () => this.cluster.makeScheduler(this.workers),
       exchangeClocks: async (peer, memberClocks) => {
@@ -765,10 +767,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.route.stop()
     this.machineKind?.close()
     if (this.#onNodeFacts !== undefined) this.node.health?.unwatch(this.#onNodeFacts)
-    const storing = this.openGroup?.storeNotes(this.kv.clockReading)
+    this.openGroup?.storeUptime()
     this.openGroup?.stopWork()
     await this.#running
-    await storing
     await this.#nextStep()
     // Made here if there is none yet, so that a group that comes into sight later finds a closed one.
     await this.merger.close()

@@ -28,7 +28,7 @@ import { readStoredClock, writeStoredClock } from './stored-clock.js'
 import type { ClusterEvents } from '../../api/api.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
-import type { ClockReading } from '../../kv-service/leader/member-clock.js'
+import type { ClockOrigin } from '../../kv-service/leader/downtime.js'
 import type { MachineCalls } from '../../machine/machine-calls.js'
 import type { Entry, MemberId } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
@@ -94,6 +94,7 @@ export class OpenGroup {
   /** Whether the log was closed at the last change of leader or configuration. */
   #wasLogClosed = false
   #isRecordingKind = false
+  #notesStored: Promise<void> | undefined
   /** Cluster id of the group that this one waited for at the last change of the configuration. */
   #waitedFor: string | undefined
   /** Exists while this member has no leader. */
@@ -138,7 +139,7 @@ export class OpenGroup {
         isWatched: !isSuspect && (storage.storedConfiguration?.voters.length ?? 0) >= WATCHING_VOTERS,
         onDamage: damage => { if (open !== undefined && open.#isCurrent) open.group.stopDamaged(damage) }
       })
-    const lastReading = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
+    const clockOrigin = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
     const uptime = new GroupUptime(node, timings.electionMs)
     await uptime.load(storage)
     const writes = new RecentWrites(node.writeMemory)
@@ -180,13 +181,13 @@ export class OpenGroup {
     } finally {
       if (open === undefined) node.keyRings?.close(clusterId)
     }
-    open.#start(lastReading)
+    open.#start(clockOrigin)
   }
 
-  #start (lastReading: ClockReading | undefined): void {
+  #start (stored: ClockOrigin | undefined): void {
     const { group, machine, host, host: { formation, kv, member, options } } = this
     host.onOpened(this)
-    if (machine instanceof KvMachine) kv.open(group, machine, lastReading)
+    if (machine instanceof KvMachine) kv.open(group, machine, { stored, store: origin => { this.#storeClock(origin) } })
     else if (host.machineQueries !== undefined) this.#stops.of(host.machineQueries).open(group, machine)
     this.#stops.add(kv)
     if (options.backups !== undefined) this.openBackups()
@@ -221,6 +222,7 @@ export class OpenGroup {
     this.host.snapshots.close()
     try {
       await Promise.all([this.#stops.end(), this.group.close(options)])
+      await this.#notesStored
     } finally {
       this.host.node.keyRings?.close(this.group.clusterId)
     }
@@ -305,7 +307,7 @@ export class OpenGroup {
     this.scrubber.onApplied(entries)
     const write = entries.findLast(this.machine instanceof KvMachine ? isWriteToKv : isCommand)
     if (entries.some(entry => entry.term === liveTerm && isCommand(entry))) this.host.noteUse()
-    this.uptime.noteWork(write, write?.term === liveTerm, this.#storeUptime)
+    this.uptime.noteWork(write, write?.term === liveTerm, this.storeUptime)
   }
 
   #noteSnapshot (failure: string | undefined): void {
@@ -315,19 +317,27 @@ export class OpenGroup {
       `cannot copy its state to backups or other members. Check snapshot() of the state machine: ${failure}`)
   }
 
-  readonly #storeUptime = (): void => { void this.storeNotes(undefined) }
+  readonly storeUptime = (): void => { this.#storeNote('the uptime', ops => { this.uptime.store(ops, this.storage) }) }
 
-  /** Stores the uptime, and a reading of the clock. The write is not synced and may fail, because the group can do without both. */
-  async storeNotes (reading: ClockReading | undefined): Promise<void> {
+  #storeClock (origin: ClockOrigin): void {
+    this.#storeNote('the origin of the clock', ops => { writeStoredClock(ops, this.storage, origin) })
+  }
+
+  /** The write is not synced and may fail, because the group can do without the note. */
+  #storeNote (what: string, put: (ops: StoreOp[]) => void): void {
     const { member, node, log } = this.host
-    try {
-      const ops: StoreOp[] = []
-      if (reading !== undefined) writeStoredClock(ops, this.storage, reading)
-      if (member.failure === undefined && this.#isCurrent) this.uptime.store(ops, this.storage)
-      if (ops.length > 0) await (node.store as OrderedStore).batch(ops, { sync: false })
-    } catch (error) {
-      log('the time of the clock and the uptime were not stored: %e', error)
+    if (member.failure !== undefined || !this.#isCurrent) return
+    const store = async (earlier: Promise<void> | undefined): Promise<void> => {
+      try {
+        const ops: StoreOp[] = []
+        put(ops)
+        if (ops.length > 0) await (node.store as OrderedStore).batch(ops, { sync: false })
+      } catch (error) {
+        log('%s was not stored: %e', what, error)
+      }
+      await earlier
     }
+    this.#notesStored = store(this.#notesStored)
   }
 
   #beginCatchUp (): void {

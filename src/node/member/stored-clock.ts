@@ -1,21 +1,23 @@
+import { equalBytes } from '../../base/bytes.js'
 import { Reader, Writer } from '../../base/codec.js'
 import { decodeStored } from '../../storage/index.js'
-import type { ClockReading } from '../../kv-service/leader/member-clock.js'
+import type { ClockOrigin } from '../../kv-service/leader/downtime.js'
 import type { GroupStorage, StoreOp } from '../../storage/index.js'
 
-const NAME = 'clock'
+const NAME = 'clock-origin'
 
-/** Returns this member's reading of the replicated clock at its last orderly stop. The group may have stored only an earlier time. */
-export async function readStoredClock (storage: Pick<GroupStorage, 'getStable' | 'namespace'>): Promise<ClockReading | undefined> {
+/** A recovered group has another cluster id, and so counts no downtime. */
+export async function readStoredClock (
+  storage: Pick<GroupStorage, 'getStable' | 'identity' | 'namespace'>
+): Promise<ClockOrigin | undefined> {
   const stored = await storage.getStable(NAME)
-  if (stored === undefined) return undefined
-  return decodeStored(storage.namespace, 'its note of the clock', () => {
+  return stored && decodeStored(storage.namespace, 'its note of the clock', () => {
     const body = new Reader(stored)
-    return { revision: body.u64(), now: body.u64() }
+    return equalBytes(body.bytes(), storage.identity?.clusterId as Uint8Array) ? { term: body.u64(), date: body.u64() } : undefined
   })
 }
 
-/** A lost reading only makes delays and ttls end later. */
-export function writeStoredClock (ops: StoreOp[], storage: Pick<GroupStorage, 'putStable'>, { revision, now }: ClockReading): void {
-  storage.putStable(ops, NAME, new Writer().u64(revision).u64(now).finish())
+/** A lost note only makes delays and ttls end later. */
+export function writeStoredClock (ops: StoreOp[], storage: Pick<GroupStorage, 'identity' | 'putStable'>, origin: ClockOrigin): void {
+  storage.putStable(ops, NAME, new Writer().bytes(storage.identity?.clusterId as Uint8Array).u64(origin.term).u64(origin.date).finish())
 }

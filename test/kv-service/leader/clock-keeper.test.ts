@@ -14,6 +14,7 @@ import { entry, ManualTimers } from '../../machine/support.js'
 import { bytes } from '../../storage/support.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { PendingWrite } from '../../../src/protocol/pending-write.js'
+import type { ClockOrigin } from '../../../src/kv-service/leader/downtime.js'
 import type { KvCommand } from '../../../src/machine/index.js'
 
 const YEAR = 365 * 86_400_000
@@ -38,6 +39,8 @@ class Group {
   readonly skew = { a: 0, b: 0, c: 0 }
   /** Members that run, and exchange nothing with the others. */
   readonly cutOff = new Set<string>()
+  /** The notes on the members' disks. */
+  readonly origins = new Map<Peer, ClockOrigin>()
   index = 0
   #term = 0
   #applying = Promise.resolve()
@@ -68,6 +71,7 @@ class Group {
     const member = new ClockKeeper({
       state,
       log: silentLog,
+      origin: { stored: this.origins.get(peer), store: origin => { if (this.members.has(peer)) this.origins.set(peer, origin) } },
       clock: Object.assign(Object.create(null), {
         now: () => clock.now(), wall: () => clock.wall() + this.skew[peer], setTimer: clock.setTimer.bind(clock)
       }),
@@ -95,10 +99,17 @@ class Group {
 
   crash (...peers: Peer[]): void {
     for (const peer of peers) {
-      this.member(peer).close()
+      const member = this.member(peer)
       this.members.delete(peer)
+      member.close()
       if (this.#leader === peer) this.#leader = undefined
     }
+  }
+
+  /** Starts these members, and lets the first one lead. */
+  async restart (...peers: Peer[]): Promise<void> {
+    for (const peer of peers) this.start(peer)
+    await this.elect(peers[0])
   }
 
   /** `uninformed`: a member whose core has the new term, while its clock has not been told. */
@@ -156,6 +167,99 @@ class Group {
   }
 }
 
+describe('the time in which no member runs', () => {
+  /** The margin of a note, and one tick. */
+  const LATE_MS = 270
+
+  async function stopped (skew: Partial<Group['skew']> = {}): Promise<Group> {
+    const group = await Group.open()
+    Object.assign(group.skew, skew)
+    await group.set('code', 10_000)
+    await group.set('k', 60_000)
+    await group.clock.advance(4_000)
+    group.crash(...PEERS)
+    await group.clock.advance(20_000)
+    return group
+  }
+
+  it.each<[Peer[]]>([[['a', 'b', 'c']], [['c', 'b']]])('counts before the first write, with the members %j', async peers => {
+    const group = await stopped()
+    await group.restart(...peers)
+    const resumed = group.member(peers[0]).resuming?.then(() => group.has('code'))
+    await group.clock.advance(15)
+    expect(await resumed ?? group.has('code')).toBe(false)
+    await group.set('new', 1_000)
+    await group.expectLifetime('new', 1_000)
+    await group.expectLifetime('k', 34_970, LATE_MS)
+  })
+
+  it.each(PEERS.flatMap(peer => [YEAR, 5_000, -YEAR].map(ms => [peer, ms] as const)))('ignores that %s was set by %i ms', async (peer, ms) => {
+    const group = await stopped()
+    group.skew[peer] = ms
+    await group.restart(...PEERS)
+    await group.expectLifetime('k', 36_000, LATE_MS)
+  })
+
+  it.each(['a', 'b'] as const)('is not early if %s was set ahead, and one of the right clocks is missing', async peer => {
+    const group = await stopped()
+    group.skew[peer] = YEAR
+    await group.restart('a', 'b')
+    await group.expectLifetime('k', 36_000, LATE_MS)
+  })
+
+  it('counts with clocks that were always wrong', async () => {
+    const group = await stopped({ a: -HOUR, b: HOUR, c: 8 * HOUR })
+    await group.restart(...PEERS)
+    await group.expectLifetime('k', 36_000, LATE_MS)
+  })
+
+  it('does not count what the clocks were set ahead while the group ran', async () => {
+    const group = await Group.open()
+    await group.set('k', 60_000)
+    Object.assign(group.skew, { a: HOUR, b: HOUR, c: HOUR })
+    await group.clock.advance(10_000)
+    group.crash(...PEERS)
+    await group.restart(...PEERS)
+    await group.expectLifetime('k', 50_000, LATE_MS)
+  })
+
+  it('counts a start in between that has found no leader', async () => {
+    const group = await stopped()
+    group.start('a')
+    await group.clock.advance(1_000)
+    group.crash('a')
+    await group.clock.advance(5_000)
+    await group.restart('a', 'b')
+    await group.expectLifetime('k', 30_000, LATE_MS)
+  })
+
+  it('counts with a member that has stopped under an earlier leader', async () => {
+    const group = await Group.open()
+    await group.set('first', HOUR)
+    await group.clock.advance(0)
+    group.crash('a')
+    await group.elect('b')
+    await group.set('k', 60_000)
+    await group.clock.advance(0)
+    group.crash('b', 'c')
+    await group.clock.advance(20_000)
+    await group.restart('a', 'b')
+    await group.expectLifetime('k', 40_000, LATE_MS)
+  })
+
+  it('is not early by one wrong clock, and a member that has not seen how time was lost', async () => {
+    const group = await stopped()
+    group.origins.delete('b')
+    await group.restart('b', 'c')
+    await group.set('later', 30_000)
+    await group.clock.advance(0)
+    group.crash('b', 'c')
+    group.skew.c = YEAR
+    await group.restart('a', 'c')
+    await group.expectLifetime('later', 30_000, 1_000)
+  })
+})
+
 describe('the keeper of the replicated clock', () => {
   it('pauses after a tick that took long to apply', async () => {
     const group = await Group.open(400)
@@ -202,7 +306,7 @@ describe('the keeper of the replicated clock', () => {
     await group.expectLifetime('k', 1_000)
   })
 
-  it('loses the downtime and at most a minute more when all members crash', async () => {
+  it('loses the downtime and at most a minute more if only a minority estimates it', async () => {
     const group = await Group.open()
     await group.set('k', 2 * HOUR)
     await group.clock.advance(HOUR)
@@ -226,19 +330,6 @@ describe('the keeper of the replicated clock', () => {
     }
     expect(runs).toBeGreaterThanOrEqual(15)
     expect(runs).toBeLessThanOrEqual(30)
-  })
-
-  it('goes on from its own reading after an orderly stop of all', async () => {
-    const group = await Group.open()
-    await group.clock.advance(HOUR)
-    await group.set('k', 12_000)
-    await group.clock.advance(4_000)
-    const { reading } = group.member('b').clocks
-    group.crash(...PEERS)
-    await group.clock.advance(HOUR)
-    group.start('b').offer(reading)
-    await group.elect('b')
-    await group.expectLifetime('k', 8_000)
   })
 
   it.each(['before', 'after'])('loses no time if a follower leads that has started %s the loss of the leader', async when => {

@@ -10,7 +10,7 @@ import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
  * The replicated clock, and the index of due times.
  *
  * The clock counts milliseconds from an arbitrary origin. Leaders advance it by their monotonic clocks, so it never runs faster than real
- * time. It stands still while no member runs. See kv-service/leader/clock-keeper.ts.
+ * time. See kv-service/leader/clock-keeper.ts, and downtime.ts beside it for the time in which no member runs.
  *
  * To make a command depend on time:
  *

@@ -50,6 +50,8 @@ export interface MemberWritesInit extends LeaderCallsInit {
   readonly openGroup: () => GroupParts | undefined
   /** Returns the state that this member has applied. Undefined if it has no KV now. */
   readonly state: () => Pick<KvState, 'absorbedRevision' | 'leaseClaim' | 'leases'> | undefined
+  /** Returns what writes of the KV must wait for after a restart of the group, if anything. */
+  readonly resuming: () => Promise<void> | undefined
   /** Returns what the result of an applied write of the KV must wait for, if anything. */
   readonly datesCheckedAfter: (write: PendingWrite) => Promise<void> | undefined
 }
@@ -127,6 +129,8 @@ export class MemberWrites {
   ): Promise<Proposed> {
     const { member, node } = this.init
     const open = this.init.openGroup() as GroupParts
+    const resuming = this.init.resuming()
+    if (resuming !== undefined) await resuming
     const append = (checked?: NewWrite): Promise<Proposed> => this.#append(group, open, { write, checked }, kv, options, waitMs)
     const applied = await (once === undefined ? append() : open.writes.once(group, once, options.origin ?? node.self.toString(), append))
     if (!kv) return applied

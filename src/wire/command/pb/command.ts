@@ -9977,6 +9977,7 @@ export namespace CopiedDigest {
 export interface MemberClocks {
   wall: number
   reading?: ClockReading
+  estimate?: ClockEstimate
 }
 
 export namespace MemberClocks {
@@ -9997,6 +9998,11 @@ export namespace MemberClocks {
         if (obj.reading != null) {
           w.uint32(18)
           ClockReading.codec().encode(obj.reading, w)
+        }
+
+        if (obj.estimate != null) {
+          w.uint32(26)
+          ClockEstimate.codec().encode(obj.estimate, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -10023,6 +10029,12 @@ export namespace MemberClocks {
               })
               break
             }
+            case 3: {
+              obj.estimate = ClockEstimate.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.estimate
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -10043,6 +10055,77 @@ export namespace MemberClocks {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MemberClocks>): MemberClocks {
     return decodeMessage(buf, MemberClocks.codec(), opts)
+  }
+}
+
+export interface ClockEstimate {
+  term: number
+  now: number
+}
+
+export namespace ClockEstimate {
+  let _codec: Codec<ClockEstimate>
+
+  export const codec = (): Codec<ClockEstimate> => {
+    if (_codec == null) {
+      _codec = message<ClockEstimate>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.term != null && obj.term !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.term)
+        }
+
+        if ((obj.now != null && obj.now !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.now)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          term: 0,
+          now: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.term = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.now = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ClockEstimate>): Uint8Array {
+    return encodeMessage(obj, ClockEstimate.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ClockEstimate>): ClockEstimate {
+    return decodeMessage(buf, ClockEstimate.codec(), opts)
   }
 }
 

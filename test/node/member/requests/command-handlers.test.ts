@@ -437,7 +437,7 @@ describe('handleRequest', () => {
     Object.assign(made.host, { openGroup: openGroupOf(made.host), writes: new MemberWrites({
       ...made.host, node: { ...made.host.node, self: 'self' as never },
       guest: () => made.host.guest, openGroup: () => made.host.openGroup as never,
-      state: () => undefined, datesCheckedAfter: () => undefined
+      state: () => undefined, resuming: () => undefined, datesCheckedAfter: () => undefined
     }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {
       const { proposed } = await handleRequest(made.host, request({ propose: { command, kv: true } }), { peer })

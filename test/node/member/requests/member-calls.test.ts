@@ -58,6 +58,7 @@ it('a leader that is short of space refuses commands one by one, and decides ane
     options: { limits: {} },
     access: {},
     openGroup: () => ({ throttle, entries, membership: {} }),
+    resuming: () => undefined,
     datesCheckedAfter: () => undefined
   } as unknown as MemberWritesInit)
   const bundle = encodeBundle([put, del, put, del])
