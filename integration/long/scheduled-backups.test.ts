@@ -147,7 +147,7 @@ describe('scheduled backups of a namespace', { timeout: 120_000 }, () => {
 
   it('are made on a node whose disk has no room for a snapshot', async () => {
     let freeBytes = 1e12
-    const diskSize = async (): Promise<object> => ({ freeBytes, totalBytes: 1e12 })
+    const diskSize = async (path: string): Promise<object> => ({ freeBytes: path.startsWith(to) ? 1e12 : freeBytes, totalBytes: 1e12 })
     const cluster = await single({ backups: { ...backups, every: '8s' } }, { diskReserve: 1e9, [SPACE_OVERRIDES]: { diskSize } })
     await allCurrent([cluster])
     const { revision } = await cluster.set('key', 'value')

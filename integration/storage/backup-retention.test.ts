@@ -1,6 +1,8 @@
 // test/node/backups/group-retention.test.ts has the details of the rules.
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { SPACE_OVERRIDES } from '../../src/api/options.js'
 import { openBackupStore } from '../../src/backup/store/index.js'
 import { restoreGroup } from '../../src/index.js'
 import { addOldBackups, rulesOf } from '../../test/backup/store/old-backups.js'
@@ -68,28 +70,11 @@ describe('the retention of scheduled backups', () => {
     expect(await rulesOf(store, namespace, clusterId)).toEqual(MONTH)
   })
 
-  it('deletes nothing in a target of an earlier release, and by the default if that has left no more', async () => {
-    using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    await using nodes = await LocalNodes.start(['a'])
-    const to = join(nodes.directory, 'backups')
-    const store = openBackupStore(to)
-    const counts = await Promise.all([40, 23].map(async count => {
-      const cluster = await nodes.all[0].join(`/raft/of-${count}`, { ...FOUND, backups: { to, every: '1s' } })
-      await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
-      await addOldBackups(store, cluster.namespace, idOf(cluster), count)
-      return await oldAfterPruning(cluster, store)
-    }))
-    expect(counts[0]).toBe(40)
-    await expect.poll(async () => await store.list({ namespace: '/raft/of-23' }), POLL).toHaveLength(24)
-    expect(warning.mock.calls.filter(([, options]) => (options as { code?: string }).code === 'RAFTMESH_RETENTION'))
-      .toEqual([[expect.stringMatching(/of-40 .* deletes none/), expect.anything()]])
-  })
-
-  it('catches up by the default after refused deletions and a restart', async () => {
+  it('catches up after refused deletions and a restart', async () => {
     const bucket = await openBucket()
     bucket.guard = ({ isDeletion }, response) => isDeletion && refuse(response, 403, 'AccessDenied')
     await using nodes = await LocalNodes.start(['a'])
-    const [store, backups] = [openBackupStore(bucket.url), { to: bucket.url, every: '1s' }]
+    const [store, backups] = [openBackupStore(bucket.url), { to: bucket.url, every: '1s', keep: 24 }]
     const before = await nodes.all[0].join(NS, { ...FOUND, backups })
     await expect.poll(() => before.stats().backups?.state, POLL).toBe('current')
     await addOldBackups(store, NS, idOf(before), 24)
@@ -102,22 +87,42 @@ describe('the retention of scheduled backups', () => {
     await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
   })
 
-  it('is failing while the rule is unknown, also in an unchanged group, until a node has keep', async () => {
+  it.each(['directory', 'bucket'])('in a %s deletes nothing until a node has keep', async kind => {
     await using nodes = await LocalNodes.start(['a'])
-    const backups = { to: join(nodes.directory, 'backups'), every: '1s' }
+    const backups = { to: kind === 'bucket' ? (await openBucket()).url : join(nodes.directory, 'backups'), every: '1s' }
     const store = openBackupStore(backups.to)
-    const before = await nodes.all[0].join(NS, { ...FOUND, backups })
-    await expect.poll(() => before.stats().backups?.state, POLL).toBe('current')
-    await addOldBackups(store, NS, idOf(before), 30)
-    await nodes.all.pop()?.stop()
-
-    const cluster = await (await nodes.add('a')).join(NS, { preset: 'local', backups })
-    await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('failing')
-    expect(cluster.stats().backups?.lastFailure?.message).toMatch(/deletes none.*--backup-keep/)
-    expect(await oldAfterPruning(cluster, store)).toBe(30)
-    await (await nodes.add('b')).join(NS, { preset: 'local', bootstrap: { mode: 'join' }, backups: { ...backups, keep: 24 } })
+    const cluster = await nodes.all[0].join(NS, { ...FOUND, backups })
     await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
+    await addOldBackups(store, NS, idOf(cluster), 24)
+    expect([await oldAfterPruning(cluster, store), cluster.stats().backups?.lastFailure]).toEqual([24, undefined])
+    await (await nodes.add('b')).join(NS, { preset: 'local', bootstrap: { mode: 'join' }, backups: { ...backups, keep: 24 } })
+    await expect.poll(async () => await rulesOf(store, NS, idOf(cluster)), POLL).toHaveLength(1)
+    await cluster.set('key', '3')
     await expect.poll(async () => await store.list(), POLL).toHaveLength(24)
+  })
+
+  it('fails a backup that would use up the reserve of the disk, and prunes to make room', async () => {
+    using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    await using nodes = await LocalNodes.start([])
+    const [to, apart] = ['backups', 'other-disk'].map(name => join(nodes.directory, name))
+    let freeBytes = 1e12
+    const diskSize = async (path: string): Promise<object> => ({ freeBytes: path.startsWith(apart) ? 1e11 : freeBytes, totalBytes: 1e12 })
+    const node = await nodes.add('a', { diskReserve: 1e9, ...{ [SPACE_OVERRIDES]: { diskSize } } })
+    const cluster = await node.join(NS, { ...FOUND, backups: { to, every: '1s', keep: 2 } })
+    const store = openBackupStore(to)
+    await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
+    // The first bytes of a file still fit.
+    freeBytes = 1.25e9 + 40
+    await addOldBackups(store, NS, idOf(cluster), 5)
+    const { revision } = await cluster.set('key', 'value')
+    const other = await node.join('/raft/other', { ...FOUND, backups: { to: apart, every: '1s' } })
+    await expect.poll(() => [cluster, other].map(each => each.stats().backups?.state), POLL).toEqual(['failing', 'current'])
+    expect(warning.mock.calls.join()).toMatch(/backup of \/raft\/orders has failed.*needs for its reserve/)
+    await expect.poll(async () => (await readdir(to, { recursive: true })).filter(name => /\.(backup|part)$/.test(name)), POLL)
+      .toEqual([expect.stringMatching(/backup$/), expect.stringMatching(/backup$/)])
+    expect((await store.newest(NS))?.revision).toBeLessThan(revision)
+    freeBytes = 1.3e9
+    await expect.poll(async () => (await store.newest(NS))?.revision, POLL).toBe(revision)
   })
 
   it('begins anew in a restored group, which leaves the backups and the rule of the old one', async () => {

@@ -7,7 +7,6 @@ import type { Retention } from '../backup/store/index.js'
 
 const EVERY = { min: 1_000, max: 365 * 24 * 60 * 60_000 }
 const DEFAULT_EVERY_MS = 60 * 60_000
-const DEFAULT_KEEP = 24
 
 /** Key of an internal field of the option `backups`. Its value is an {@link InPool}. */
 export const IN_POOL = Symbol('in pool')
@@ -25,9 +24,8 @@ export interface ResolvedBackupOptions {
   /** A URL or an absolute path. */
   readonly to: string
   readonly everyMs: number
-  readonly keep: Retention
-  /** False if `keep` is the default, which is never stored, and yields to the group's stored rule. */
-  readonly isKeepGiven: boolean
+  /** Without it, only the group's stored rule deletes backups. */
+  readonly keep: Retention | undefined
   readonly pool?: InPool | undefined
 }
 
@@ -48,7 +46,7 @@ export function resolveBackupOptions (options: BackupOptions & { [IN_POOL]?: InP
     throw new InvalidArgumentError("backups must be an object, such as { to: '/var/backups/raftmesh' }")
   }
   checkOptions(options, ['to', 'every', 'keep'], 'backups')
-  const { to, every, keep = DEFAULT_KEEP } = options
+  const { to, every, keep } = options
   if (typeof to !== 'string' || to.trim() === '') {
     throw new InvalidArgumentError(`backups.to must be a directory or s3://bucket/prefix, got ${describe(to)}`)
   }
@@ -56,8 +54,7 @@ export function resolveBackupOptions (options: BackupOptions & { [IN_POOL]?: InP
   return {
     to: /^s3:/i.test(to) ? to : location,
     everyMs: Math.round(checkDuration(every, DEFAULT_EVERY_MS, 'backups.every', EVERY)),
-    keep: resolveKeep(keep, 'backups.keep'),
-    isKeepGiven: options.keep !== undefined,
+    keep: keep === undefined ? undefined : resolveKeep(keep, 'backups.keep'),
     pool: options[IN_POOL]
   }
 }

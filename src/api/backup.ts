@@ -10,7 +10,7 @@ export interface BackupOptions {
   every?: Duration | undefined
   /**
    * The backups of each group that are kept: a number, an age such as `30d`, or both. The newest one always stays. The rule is stored with
-   * the backups. Without this option, a node keeps the last 24, and also every backup that a stored rule covers.
+   * the backups. Without this option, a node deletes none, unless a rule is stored. It then keeps what that covers, and at least 24.
    */
   keep?: BackupKeep | undefined
 }

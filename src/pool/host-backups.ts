@@ -32,9 +32,9 @@ export function backupsOfCopy (
 ): BackupOptions | undefined {
   if (options === undefined) return undefined
   const pool: InPool = { isNamed: clusterId => placement()?.id === clusterId }
-  const { count, age } = options.keep
-  // The default must not pass for a rule that the user gave. An age has its unit, or a short one would cause a warning.
-  const keep = options.isKeepGiven ? { count, age: age === undefined ? undefined : `${Math.ceil(age)}ms` } : undefined
+  const { count, age } = options.keep ?? {}
+  // An age has its unit, or a short one would be refused.
+  const keep = options.keep && { count, age: age === undefined ? undefined : `${Math.ceil(age)}ms` }
   return { to: options.to, every: options.everyMs, keep, ...{ [IN_POOL]: pool } }
 }
 

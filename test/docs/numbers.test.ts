@@ -102,7 +102,6 @@ describe('the numbers in the manual are those of the code', () => {
     const help = Object.entries(commands.start.options).map(([flag, { help }]) => `${flag} ${help}`).join('\n')
     const found = help.matchAll(/^([\w-]+).*\(default ([\d.]+)\)$/mg)
     expect(Object.fromEntries([...found].map(([, flag, value]) => [flag, Number(value)]))).toEqual({
-      'backup-keep': resolveJoinOptions({ backups: { to: 'backups' } }).backups?.keep.count,
       'relay-circuits': resolveRelay(true)?.maxCircuits,
       'relay-reservations': resolveRelay(true)?.maxReservations,
       'repair-after': resolvePoolOptions({}, true).repairMs,

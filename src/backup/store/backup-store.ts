@@ -22,7 +22,7 @@ import type { Marker } from './markers.js'
 import type { BackupKeep, Retention } from './retention.js'
 import type { JudgedGroup } from './standing.js'
 import type { StoredRule } from './stored-rule.js'
-import type { Target, TargetFile, TargetOptions } from './target.js'
+import type { Target, TargetFile, TargetOptions, WriteOptions } from './target.js'
 
 /** Ends a pruning. Without the right to delete, each one would otherwise send requests for ever more backups. */
 const MAX_FAILED_DELETIONS = 8
@@ -39,11 +39,9 @@ export interface BackupProgress {
 export interface BackupProgressOptions extends AbortOptions { readonly onProgress?: ((progress: BackupProgress) => void) | undefined }
 export interface KeyOptions extends BackupProgressOptions, TargetOptions { readonly keys?: KeyRing | undefined }
 
-export interface AddOptions extends KeyOptions {
+export interface AddOptions extends KeyOptions, Pick<WriteOptions, 'checkRoom'> {
   /** Whether a person or a program has asked for this backup, and not the schedule. */
   readonly isManual?: boolean
-  /** Whether a member without `keep` makes this backup. Its name then says so. */
-  readonly isUnderDefault?: boolean
 }
 
 export interface PruneOptions extends KeyOptions {
@@ -81,14 +79,14 @@ export class BackupStore {
 
   /** Writes a backup and reads it back. Only then is it listed. The stream is closed in any case. */
   async add (stream: AsyncIterable<Uint8Array>, options: AddOptions = {}): Promise<StoredBackup> {
-    const { keys, signal, onProgress, onActivity, isManual = false } = options
+    const { keys, signal, onProgress, onActivity, checkRoom, isManual = false } = options
     const source = stream[Symbol.asyncIterator]()
     try {
       signal?.throwIfAborted()
       const calledAt = new Date().toISOString()
       const { name, manifest: { storedBytes, origin }, pieces } = await peek(source, keys)
       const { namespace, clusterId, createdAt } = name
-      const path = newPathOf(name, options.isUnderDefault)
+      const path = newPathOf(name)
       // The stream of a handle takes its snapshot now, and dates it by this clock. Any other stream is a file of unknown age.
       const isRunning = !isManual || (calledAt <= createdAt && createdAt <= new Date().toISOString())
       if (isManual || origin !== undefined) {
@@ -105,7 +103,7 @@ export class BackupStore {
         await verifyBackup(counted(file, sum => onProgress?.({ step: 'read', bytes: sum, total: bytes })), keys)
         if (isManual) await this.#writeMarker(manualMarkerOf(path), {}, { signal, onActivity })
       }
-      await this.#target.write(path, written, { signal, onActivity, check, expectedBytes: storedBytes })
+      await this.#target.write(path, written, { signal, onActivity, check, checkRoom, expectedBytes: storedBytes })
       this.#forgetAdded()
       this.#added.set(path, performance.now())
       return { ...name, bytes, path }

@@ -46,7 +46,8 @@ export class DirectoryTarget implements Target {
     }
   }
 
-  async write (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, { signal, check }: WriteOptions): Promise<void> {
+  async write (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: WriteOptions): Promise<void> {
+    const { signal, check, checkRoom } = options
     const fail = (cause: unknown): never => { throw this.#failure('write', cause) }
     const part = `${path}.${randomBytes(4).toString('hex')}.part`
     const folder = dirname(this.locate(path))
@@ -57,6 +58,7 @@ export class DirectoryTarget implements Target {
         await keepOwner(this.locate(part))
         for await (const piece of pieces) {
           signal?.throwIfAborted()
+          await checkRoom?.(folder, piece.length)
           await file.appendFile(piece).catch(fail)
         }
         await syncFile(file).catch(fail)

@@ -39,8 +39,6 @@ export interface ParsedPath { readonly namespace: string, readonly clusterId: st
 
 const PATH = /^([^@]+)\/@([0-9a-f]{1,128})\/([^/]+)$/
 const FILE = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)-i(\d{1,16})(?:-r(\d{1,16}))?-[0-9a-f]{8}\.backup$/
-/** Begins the random part if the maker had the default retention. Earlier releases would not list a longer name. */
-const DEFAULT_TAG = 'defa'
 /** Names that a file system or a URL treats specially. */
 const SPECIAL = /^\.|\.$|^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/
 /** Most characters of a segment in one folder. With its marks, the folder's name stays below 255 bytes. */
@@ -70,21 +68,10 @@ export function groupPrefixOf (namespace: string, clusterId: string): string {
   return `${prefixOf(namespace)}${clusterId}/`
 }
 
-/** Returns whether the name of a backup says that a member without `keep` has made it. */
-export function isMadeUnderDefault ({ path }: Pick<StoredBackup, 'path'>): boolean {
-  return path.startsWith(DEFAULT_TAG, path.lastIndexOf('-') + 1)
-}
-
-function randomPart (isUnderDefault: boolean): string {
-  const digits = randomBytes(4).toString('hex')
-  if (isUnderDefault) return DEFAULT_TAG + digits.slice(DEFAULT_TAG.length)
-  return digits.startsWith(DEFAULT_TAG) ? randomPart(false) : digits
-}
-
 /** Returns a path for a new backup. It differs at each call. */
-export function newPathOf ({ namespace, clusterId, createdAt, index, revision }: BackupName, isUnderDefault = false): string {
+export function newPathOf ({ namespace, clusterId, createdAt, index, revision }: BackupName): string {
   const positions = `i${index}${revision === undefined ? '' : `-r${revision}`}`
-  const file = `${createdAt.replace(/[-:]/g, '')}-${positions}-${randomPart(isUnderDefault)}.backup`
+  const file = `${createdAt.replace(/[-:]/g, '')}-${positions}-${randomBytes(4).toString('hex')}.backup`
   if (!FILE.test(file)) throw new InvalidArgumentError(`The time of a backup must be ISO 8601 in UTC, got ${quote(createdAt)}`)
   return groupPrefixOf(namespace, clusterId) + file
 }

@@ -18,6 +18,8 @@ export interface TargetOptions extends AbortOptions {
 export interface WriteOptions extends TargetOptions {
   /** The size that the file will roughly have. */
   readonly expectedBytes?: number
+  /** Called before `bytes` more are written into a `folder` of this machine. If it throws, the file is removed. */
+  readonly checkRoom?: ((folder: string, bytes: number) => Promise<void>) | undefined
   /** Reads the written file. If it throws, the file is not listed, and is removed at once or as a leftover. */
   readonly check?: (written: AsyncIterable<Uint8Array>) => Promise<void>
 }

@@ -6,7 +6,7 @@ import type { OptionSpec, Parsed } from '../command.js'
 export const startBackupOptions = {
   'backup-to': { type: 'string', value: 'PLACE', help: 'back up all namespaces regularly to this directory or s3://bucket/prefix' },
   'backup-every': { type: 'string', value: 'MS', help: 'with --backup-to: time between two backups, such as 15m (default 1h)' },
-  'backup-keep': { type: 'string', value: 'KEEP', help: 'with --backup-to: number of backups to keep, or an age such as 30d (default 24)' }
+  'backup-keep': { type: 'string', value: 'KEEP', help: 'with --backup-to: number of backups to keep, or an age such as 30d (default all)' }
 } as const satisfies Record<string, OptionSpec>
 
 export function backupOptionsOf (parsed: Parsed): BackupOptions | undefined {

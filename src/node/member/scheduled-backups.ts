@@ -78,6 +78,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
       return await task(signal, onProgress)
     }, caller)
   }
+  const checkRoom = async (folder: string, bytes: number): Promise<void> => { await node.space?.checkRoomForBackup(folder, bytes) }
   const make = async ({ signal, onProgress }: TargetWork): ReturnType<BackupMaker['make']> => {
     const [at, before] = [node.clock.wall(), versionOf(open).settings]
     const snapshot = await takeSnapshot(parts, open, signal)
@@ -87,7 +88,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
       const poolSettings = parts.options.poolSettings?.()
       const reader = { ...snapshot, poolSettings, close: (): void => {} }
       const stream = backupStream({ namespace, keys, takeSnapshot: async () => reader, requestedAt: at })
-      const stored = await retention.add(stream, { keys, signal, onProgress, onActivity: onProgress })
+      const stored = await store.add(stream, { keys, signal, onProgress, onActivity: onProgress, checkRoom })
       return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
     } finally {
       snapshot.close?.()
@@ -123,18 +124,22 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
     if (rivalry !== undefined) targets.warnOfRivalry(to, rivalry)
     return rivalry
   }
+  const prune: BackupMaker['prune'] = async caller => {
+    if (await isDisputedElsewhere(parts, open.group, caller) || open.isDisputed) {
+      throw new UnavailableError('the states of the members differ, so new backups may be wrong. Run "raftmesh verify"')
+    }
+    await use(async (signal, onActivity) => { await retention.prune({ keys, signal, onActivity }) }, caller)
+  }
   return {
-    everyMs, isWanted, barrier, checkStanding,
+    everyMs, isWanted, barrier, checkStanding, prune,
     basis: () => hashOf(to, keys?.current.id),
     onBasis: keys && (listener => keys.onChange(listener)),
-    make: async signal => await queue.run(make, signal),
+    make: async signal => await queue.run(make, signal).catch(async (error: unknown) => {
+      // Otherwise a lower `keep` would free no space, because only a good backup is followed by a pruning.
+      if (error instanceof DiskFullError) await prune(signal).catch((cause: unknown) => { log('no backups were pruned: %e', cause) })
+      throw error
+    }),
     hasBacklog: () => retention.hasBacklog,
-    prune: async caller => {
-      if (await isDisputedElsewhere(parts, open.group, caller) || open.isDisputed) {
-        throw new UnavailableError('the states of the members differ, so new backups may be wrong. Run "raftmesh verify"')
-      }
-      await use(async (signal, onActivity) => { await retention.prune({ keys, signal, onActivity }) }, caller)
-    },
     exists: async (file, caller, isThorough) => await use(async (signal, onActivity) => {
       const how = { signal, onActivity }
       return await (isThorough === true ? store.hasIntact(namespace, file, { ...how, keys }) : store.has(namespace, file, how))

@@ -1,6 +1,6 @@
 import { LinkedSignal } from '../../base/async/signals.js'
 import { mebibytes } from '../../base/values.js'
-import { messageOf } from '../../errors.js'
+import { DiskFullError, messageOf } from '../../errors.js'
 import { directoryBytes, diskSize } from '../../storage/index.js'
 import { DiskGauge } from './disk-gauge.js'
 import { Reclaimer } from './reclaimer.js'
@@ -8,7 +8,7 @@ import { describeShortage, SpaceReports } from './space-reports.js'
 import type { Compacted, CompactOptions, DiskStats } from '../../api/api.js'
 import type { SpaceOverrides } from '../../api/options.js'
 import type { Engine } from '../../engine/index.js'
-import type { NodeRoom, NodeStore } from '../../storage/index.js'
+import type { DiskSize, NodeRoom, NodeStore } from '../../storage/index.js'
 import type { CompactionState } from '../../wire/index.js'
 import type { DiskGaugeInit } from './disk-gauge.js'
 import type { ReclaimerInit } from './reclaimer.js'
@@ -16,8 +16,10 @@ import type { SpaceReportsInit } from './space-reports.js'
 
 /** The disk of a data directory: how it is measured, and how its store frees space. */
 export interface DataDisk extends
-  Pick<DiskGaugeInit, 'measure' | 'reserveBytes' | 'workingBytes'>, Pick<ReclaimerInit, 'store' | 'directoryBytes' | 'roundMs'> {
+  Pick<DiskGaugeInit, 'reserveBytes' | 'workingBytes'>, Pick<ReclaimerInit, 'store' | 'directoryBytes' | 'roundMs'> {
   readonly dataDir: string
+  /** Measures the disk that has `path`. Default: the data directory. */
+  readonly measure: (path?: string) => Promise<DiskSize | undefined>
 }
 
 export interface NodeSpaceInit extends Omit<SpaceReportsInit, 'engine' | 'gauge'> {
@@ -31,7 +33,7 @@ export function dataDisk ({ dataDir, store }: NodeStore, reserveBytes: number | 
   const { diskSize: sizeOf = diskSize, roundMs } = overrides
   return {
     dataDir, store, reserveBytes, roundMs,
-    measure: async () => await sizeOf(dataDir),
+    measure: async (path = dataDir) => await sizeOf(path),
     workingBytes: async () => await store.workingBytes(),
     directoryBytes: async () => await directoryBytes(dataDir)
   }
@@ -39,6 +41,10 @@ export function dataDisk ({ dataDir, store }: NodeStore, reserveBytes: number | 
 
 /** Shortest time between two warnings, because the free space may cross the reserve again and again. */
 const WARNING_MS = 60_000
+/** A backup leaves this many times the reserve free. So the node can still write when its backups begin to fail. */
+const BACKUP_MARGIN = 1.25
+/** Folders whose free space differs by less share a disk. Device numbers would miss the volumes of Docker, Btrfs and ZFS. */
+const SAME_DISK_BYTES = 4 << 20
 const NO_COMPACTION: CompactionState = { running: false, phase: '', done: 0, total: 0, bytesBefore: 0, bytesAfter: 0 }
 
 /** The disk space of a node: measures it, tells other nodes of a shortage, and frees the space of deleted data. */
@@ -83,6 +89,19 @@ export class NodeSpace {
   stats (): DiskStats {
     const { size, reserveBytes, state } = this.gauge
     return { state, ...size, reserveBytes, directoryBytes: this.#reclaimer.directoryBytes }
+  }
+
+  /** @throws DiskFullError if `folder` shares the disk of the data directory, and `bytes` more would come near the reserve */
+  async checkRoomForBackup (folder: string, bytes: number): Promise<void> {
+    const { gauge, init: { disk, log } } = this
+    if (gauge.room === Infinity) return
+    const freeIn = async (path: string): Promise<number> => await disk.measure(path).then(size => size?.freeBytes, (error: unknown) => {
+      log('a backup goes on, although the free space of %s is unknown: %e', path, error)
+    }) ?? Infinity
+    const [free, needed] = [await freeIn(disk.dataDir), gauge.reserveBytes * BACKUP_MARGIN + gauge.heldBytes]
+    if (free - bytes >= needed || Math.abs(await freeIn(folder) - free) >= SAME_DISK_BYTES) return
+    throw new DiskFullError(`The backup would leave less than ${mebibytes(needed)} free on the disk of ${disk.dataDir}, which the node ` +
+      'needs for its reserve. Keep fewer backups with backups.keep (--backup-keep), put them on another disk, or free space')
   }
 
   async compact ({ signal, onProgress }: CompactOptions): Promise<Compacted> {

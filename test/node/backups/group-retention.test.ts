@@ -39,10 +39,6 @@ async function add (count: number, daysAgo = 0, group = { namespace: NS, cluster
   for (let left = count; left > 0; left--) await store.add(sampleBackup({ ...group, index: ++lastIndex, createdAt: Date.now() - daysAgo * DAY }))
 }
 
-async function backUp (member: GroupRetention, count = 1): Promise<void> {
-  for (let left = count; left > 0; left--) await member.add(sampleBackup({ namespace: NS, index: ++lastIndex }))
-}
-
 /** Does what a member does when it looks at its target. */
 async function look (member: GroupRetention, namespace = NS): Promise<void> {
   const groups = await store.groups(namespace)
@@ -66,11 +62,6 @@ async function leftBy (member: GroupRetention, clusterId = A): Promise<number> {
   return (await store.list({ namespace: NS })).filter(backup => backup.clusterId === clusterId).length
 }
 
-async function leftInDoubtBy (member: GroupRetention): Promise<number> {
-  await expect(member.prune()).rejects.toThrow(/deletes none.*--backup-keep/)
-  return (await store.list({ namespace: NS })).length
-}
-
 const pathOf = (name: string): string => target.locate(groupPrefixOf(NS, A) + name)
 const rules = (): string[] => [...files.keys()].flatMap(path => /keep-[^/]*$/.exec(path) ?? [])
 
@@ -82,80 +73,31 @@ describe('a member without keep', () => {
   })
 
   it.each<[BackupKeep, number]>([['30d', 31], [27, 27], [{ count: 35, age: '30d' }, 35], [3, 24], ['1h', 24]])(
-    'deletes what both the rule %j and the default allow', async (keep, left) => {
+    'follows the rule %j, but keeps at least 24', async (keep, left) => {
       await join(keep)
       await add(10, 40)
       await add(30, 1)
       expect([await leftBy(await join()), warnings]).toEqual([left, []])
     })
 
-  it('prunes by the default if nobody gave a rule, and stores none', async () => {
+  it.each([26, 40])('deletes none of %i backups if no rule is stored, and stores none', async count => {
+    await add(count, 400)
     const member = await join()
-    await add(25)
-    expect([await leftBy(member), rules(), warnings]).toEqual([24, [], []])
+    expect([member.hasBacklog, await leftBy(member), rules(), warnings]).toEqual([false, count, [], []])
+    await join(25)
+    expect(await leftBy(member)).toBe(25)
   })
 
-  it('prunes after members have stopped between a backup and its pruning', async () => {
-    await add(26)
-    const member = await join()
-    await backUp(member)
-    expect([await leftBy(member), warnings]).toEqual([24, []])
-  })
-
-  it.each(['it', 'another member'])('catches up after a time in which %s could not delete', async who => {
-    const member = await join()
+  it('has a backlog only if it starts with more backups than the stored rule keeps, and until it prunes', async () => {
+    await join(24)
     await add(24)
-    const remove = vi.spyOn(target, 'remove').mockRejectedValue(new Error('no right to delete'))
-    for (let period = 0; period < 10; period++) {
-      await backUp(member)
-      await expect(member.prune()).rejects.toThrow('no right to delete')
-    }
-    remove.mockRestore()
-    expect([await leftBy(who === 'it' ? member : await join()), rules(), warnings]).toEqual([24, [], []])
-    await add(3)
-    expect(await leftInDoubtBy(member)).toBe(27)
-  })
-
-  it('deletes none of its own backups that an earlier release has kept during a rollback', async () => {
-    await backUp(await join(), 24)
-    await add(3)
-    await backUp(await join(), 30)
-    expect(await leftInDoubtBy(await join())).toBe(57)
-  })
-
-  it('deletes none of its own backups that a later rule keeps', async () => {
-    await backUp(await join(), 40)
-    await join(35)
-    expect(await leftBy(await join())).toBe(35)
-  })
-
-  it('has a backlog only if it starts with too many backups, and until it prunes', async () => {
-    await backUp(await join(), 24)
     const early = await join()
-    await backUp(early)
+    await add(1)
     await look(early)
-    const members = [early, await join(), await join(25), await join()]
-    expect(members.map(member => member.hasBacklog)).toEqual([false, true, false, false])
+    const members = [early, await join()]
+    expect(members.map(member => member.hasBacklog)).toEqual([false, true])
     await members[1].prune()
     expect(members[1].hasBacklog).toBe(false)
-  })
-
-  it('deletes none of many backups without a rule, and warns once, until a rule is stored', async () => {
-    await add(40)
-    const member = await join()
-    for (const count of [41, 42]) {
-      await backUp(member)
-      expect(await leftInDoubtBy(member)).toBe(count)
-    }
-    expect(warnings).toEqual([expect.stringMatching(/^RAFTMESH_RETENTION: .*anna .*no rule .* deletes none.*--backup-keep/)])
-    await join(24)
-    expect(await leftBy(member)).toBe(24)
-  })
-
-  it('does not take backups by hand for a sign of a lost rule', async () => {
-    for (let count = 0; count < 10; count++) await store.add(sampleBackup({ namespace: NS, index: ++lastIndex }), { isManual: true })
-    await add(25)
-    expect([await leftBy(await join()), warnings]).toEqual([34, []])
   })
 
   it('obeys only the rule of its own group', async () => {
@@ -165,7 +107,7 @@ describe('a member without keep', () => {
     const created = { namespace: NS, clusterId: B }
     await add(25, 0, created)
     const member = await join(undefined, created)
-    expect([await leftBy(member, B), await leftBy(member, A), warnings]).toEqual([24, 30, []])
+    expect([await leftBy(member, B), await leftBy(member, A), warnings]).toEqual([25, 30, []])
   })
 })
 
@@ -275,7 +217,8 @@ describe('the markers of rules', () => {
       files.set(pathOf(name), [])
       await add(25)
       const member = await join()
-      expect([await leftInDoubtBy(member), warnings]).toEqual([25, [expect.stringContaining(`${name} is damaged`)]])
+      await expect(member.prune()).rejects.toThrow(`${name} is damaged, so this node deletes none`)
+      expect([member.hasBacklog, (await store.list()).length]).toEqual([false, 25])
       await look(owner)
       expect(await leftBy(member)).toBe(24)
     })
@@ -293,7 +236,7 @@ describe('a pool', () => {
     return backupsOfCopy(resolveBackupOptions({ to: 'backups', keep }), () => undefined) as BackupOptions
   }
 
-  it('stores the rule that its user gave, and not the default', async () => {
+  it('stores only a rule that its user gave', async () => {
     await look(memberOf(inPool()))
     expect(rules()).toEqual([])
     await look(memberOf(inPool(24)))
@@ -304,11 +247,9 @@ describe('a pool', () => {
     expect([resolveBackupOptions(inPool('20m')).keep, warnings]).toEqual([{ age: 1_200_000 }, []])
   })
 
-  it('prunes what was made under the default, and not under a keep whose rule was never stored', async () => {
-    await backUp(memberOf(inPool()), 31)
-    expect(await leftBy(memberOf(inPool()))).toBe(24)
-    await backUp(memberOf(inPool('30d')), 7)
-    expect(await leftInDoubtBy(memberOf(inPool()))).toBe(31)
+  it('deletes no backups without keep', async () => {
+    await add(31)
+    expect(await leftBy(memberOf(inPool()))).toBe(31)
   })
 
   it('gives one warning for all its namespaces', async () => {
