@@ -56,7 +56,8 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
 }
 
 function lineOf ({ key, value, ttl }: Row): string {
-  return toJson({ ...textField('key', key), ...textField('value', value), ttl })
+  // With its unit, because an import refuses a number that may mean seconds or a date.
+  return toJson({ ...textField('key', key), ...textField('value', value), ttl: ttl === undefined ? undefined : `${ttl}ms` })
 }
 
 export const exportCommands = {
