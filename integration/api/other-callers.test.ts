@@ -1,6 +1,5 @@
 import { expect, it, vi } from 'vitest'
 import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
-import { runCli } from '../support/cli-process.js'
 import { cluster, http, useOneGateway } from '../support/one-gateway.js'
 
 const NS = '/raft/callers'
@@ -52,13 +51,14 @@ it('a schedule from AWS gets a warning over HTTP', async () => {
   expect(warning).toHaveBeenCalledOnce()
 })
 
-it('names that become one cause a warning', async () => {
-  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  await cluster.set('whole 😀', 'half \ud83d')
-  expect(warning).not.toHaveBeenCalled()
-  await cluster.set('half \ud83d', 'v')
-  await cluster.publish('half \ud83d', 'v')
-  expect(await cluster.getText('half \ud83e')).toBe('v')
-  expect(warning.mock.calls.map(([text]) => String(text).slice(0, 21))).toEqual(['A key contains half o', 'A topic contains half'])
-  expect((await runCli(['get', NS, 'caf\ufffd', '--help'])).err).toContain('RAFTMESH_NOT_UNICODE')
+it('names that would become one are refused, and stored ones can still be reached', async () => {
+  const half = 'half \ud83d'
+  await cluster.set('whole 😀', 'v')
+  await expect(cluster.set(half, 'v')).rejects.toThrow('A key must be valid Unicode')
+  await expect(cluster.get(half)).rejects.toThrow('A key must be valid Unicode')
+  await expect(cluster.scan({ after: half })).rejects.toThrow('A key must be valid Unicode')
+  await expect(cluster.publish(half, 'v')).rejects.toThrow('A topic must be valid Unicode')
+  expect(await cluster.getText(half.toWellFormed())).toBeUndefined()
+  await cluster.set(Buffer.from(half), 'v')
+  expect(await cluster.getText(half.toWellFormed())).toBe('v')
 })

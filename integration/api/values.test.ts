@@ -120,29 +120,30 @@ describe('a running node', () => {
     expect(ttl).toBe(240_000)
   })
 
-  it('warns about options for a recipe that takes none, and says where they belong', () => {
-    const call = (method: keyof Cluster, ...args: unknown[]): unknown => (cluster[method] as (...args: unknown[]) => unknown)(...args)
-    expect(call('queue', 'q', { maxAttempts: 1 })).toMatchObject({ name: 'q' })
-    call('semaphore', 's', 2, { ttl: 1_000 })
-    call('election', 'e', { ttl: 1_000 })
-    call('doubleBarrier', 'd', 2, { ttl: 1_000 })
-    call('namedBarrier', 'b', { ttl: 1_000 })
-    call('queue', 'q', {})
+  it('refuses options for a recipe that takes none, and says where they belong', () => {
+    const call = (method: keyof Cluster, ...args: unknown[]) => (): unknown => (cluster[method] as (...args: unknown[]) => unknown)(...args)
+    expect(call('queue', 'q', { maxAttempts: 1 })).toThrow(/^queue\(\) takes no options, got "maxAttempts".* configure\(\)/)
+    expect(call('semaphore', 's', 2, { ttl: 1_000 })).toThrow(/"ttl".* acquire\(\)/)
+    expect(call('election', 'e', { ttl: 1_000 })).toThrow(/"ttl".* campaign\(\)/)
+    expect(call('doubleBarrier', 'd', 2, { ttl: 1_000 })).toThrow(/"ttl".* enter\(\)/)
+    expect(call('namedBarrier', 'b', { ttl: 1_000 })).toThrow(/"ttl".* hold\(\)/)
+    expect(call('queue', 'q', { maxAttempts: undefined })).not.toThrow()
     expect(['a', 'b'].map(cluster.queue, cluster).map(({ name }) => name)).toEqual(['a', 'b'])
-    expect(warnings).toEqual([
-      /^queue\(\) ignores the option "maxAttempts".* configure\(\)/, /^semaphore.*"ttl".* acquire\(\)/, /^election.*"ttl".* campaign\(\)/,
-      /^doubleBarrier.*"ttl".* enter\(\)/, /^namedBarrier.*"ttl".* hold\(\)/
-    ].map(pattern => expect.stringMatching(pattern) as string))
   })
 
-  it('warns once about an option that a call ignores', async () => {
+  it('refuses an option that a call would ignore', async () => {
     const options = { signal: AbortSignal.timeout(60_000), timeout: 5 }
-    await cluster.waitForLeader(options)
-    await cluster.waitForLeader(options)
-    await cluster.cron.list(options)
-    expect(warnings).toEqual([
-      expect.stringContaining('waitForLeader() ignores the option "timeout"'), expect.stringContaining('cron.list() ignores the option "timeout"')
-    ])
+    await expect(cluster.waitForLeader(options)).rejects.toThrow(/"timeout" in the options of waitForLeader.*AbortSignal.timeout/)
+    await expect(cluster.cron.list(options)).rejects.toThrow('"timeout" in the options of cron.list')
+    await expect(cluster.barrier(options)).rejects.toThrow('"timeout" in the options of barrier')
+    await expect(cluster.close(options)).rejects.toThrow('"timeout" in the options of close')
+    await cluster.barrier({ signal: options.signal })
+  })
+
+  it('refuses an age without a unit over HTTP', async () => {
+    const post = async (age: unknown): Promise<number> => await http.status('/v1/queues/aged/keep-dead', { method: 'POST', body: { age } })
+    expect([await post(30), await post('30'), (await cluster.queue('aged').settings()).keepDead]).toEqual([400, 400, undefined])
+    expect([await post(60_000), await post('30ms'), (await cluster.queue('aged').settings()).keepDead]).toEqual([204, 204, { age: 30 }])
   })
 
   it('takes durations and switches over HTTP', async () => {

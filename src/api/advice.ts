@@ -66,7 +66,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/"raftmesh ready" or ready\(\)/g, '"raftmesh ready"'],
   [/ or migrationReport\(\)/g, ''],
   [/, or with the option clusterId/g, ''],
-  [/ \(option (?:encoding|ignoreFields|format|backup)\)/g, ''],
+  [/ \(option (?:encoding|ignoreFields|ttlUnit|format|backup)\)/g, ''],
   // The flag --leave of start gives this message too, and has no --force.
   [/(?<=, )or leave with force\b(?: \(option of leave and leaveAll\))?/g, 'or run "raftmesh leave NS --force" while this node runs,'],
   [/(?<=, )or use force\b/g, 'or use --force', 'or use force=true (for PUT, "force": true in the body)'],

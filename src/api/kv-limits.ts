@@ -1,6 +1,6 @@
 import { isBytes } from '../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../errors.js'
-import { describe, quote, warnIfNotUnicode } from '../base/arguments.js'
+import { describe, quote, checkUnicode } from '../base/arguments.js'
 import { decodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { TooManyItemsError } from '../machine/kv/commands/kv-bytes.js'
 import { numberedKey } from '../recipes/shared/names.js'
@@ -145,7 +145,7 @@ export function checkValue (value: Uint8Array, limits: Limits): void { checkSize
 export function checkTopic (topic: unknown): string {
   if (typeof topic !== 'string') throw new InvalidArgumentError(`The topic must be a string, got ${describe(topic)}`)
   checkName(topic)
-  warnIfNotUnicode(topic, 'A topic')
+  checkUnicode(topic, 'A topic')
   return topic
 }
 

@@ -3,7 +3,6 @@ import { copyOf, utf8Bytes } from './bytes.js'
 import { InvalidArgumentError } from '../errors.js'
 import { isBytes, isSignal, localBytes } from './realms.js'
 import { FORMS, parseDuration, parseSize } from './values.js'
-import { warnOnce } from './warn.js'
 import { HIDDEN, hideSecrets, MIN_SECRET_LENGTH } from '../secrets.js'
 import type { AbortOptions } from './async/signals.js'
 
@@ -25,15 +24,15 @@ export function toBytes (value: unknown, what: string): Uint8Array {
 
 /** Like {@link toBytes}, for a key or a part of one. */
 export function toKeyBytes (key: unknown, what: string): Uint8Array {
-  if (typeof key === 'string') warnIfNotUnicode(key, 'A key')
+  if (typeof key === 'string') checkUnicode(key, 'A key')
   return toBytes(key, what)
 }
 
-/** Warns of a name that UTF-8 cannot encode. Other such names become the same bytes. `what` begins the message. */
-export function warnIfNotUnicode (name: string, what: string): void {
+/** Refuses a name that UTF-8 cannot encode, because other such names would become the same bytes. `what` begins the message. */
+export function checkUnicode (name: string, what: string): void {
   if (name.isWellFormed()) return
-  warnOnce('RAFTMESH_NOT_UNICODE', `${what} contains half of a surrogate pair, which is read as U+FFFD. So two different ones can ` +
-    'become the same. Cut texts between characters, and pass binary keys as a Uint8Array')
+  throw new InvalidArgumentError(`${what} must be valid Unicode: it contains half of a surrogate pair. Cut texts between characters. ` +
+    'A name that was stored with such a half has U+FFFD in its place, as toWellFormed() returns it')
 }
 
 /** Returns options whose bytes are copies, for a call that reads them after its first wait. It leaves all checks to that call. */
@@ -65,25 +64,25 @@ export function checkSignal (options: AbortOptions | undefined, what: string): v
 }
 
 /**
- * Warns about the options that a call ignores. It does not throw, because programs may reuse the options of another call to pass
- * their `signal`.
+ * Refuses the options that a call would ignore. Unlike {@link checkOptions}, it checks only their names.
+ *
+ * @throws InvalidArgumentError
  */
-export function warnOfIgnored (options: unknown, what: string, allowed: readonly string[] = ['signal']): void {
-  for (const name of namesIn(options)) {
-    if (allowed.includes(name)) continue
-    const advice = /^timeout/.test(name) && allowed.includes('signal') ? '. For a time limit, pass signal: AbortSignal.timeout(ms)' : ''
-    warnOnce('RAFTMESH_IGNORED_OPTION', `${what}() ignores the option "${name}". Known options: ${allowed.join(', ') || 'none'}${advice}`)
-  }
+export function checkOptionNames (options: unknown, what: string, allowed: readonly string[] = ['signal']): void {
+  const name = namesIn(options).find(each => !allowed.includes(each))
+  if (name === undefined) return
+  const advice = name.startsWith('timeout') && allowed.includes('signal') ? '. For a time limit, pass signal: AbortSignal.timeout(ms)' : ''
+  throw new InvalidArgumentError(`Unknown option "${name}" in the options of ${what}. Known options: ${allowed.join(', ')}${advice}`)
 }
 
 /**
- * Warns about the options of a call that takes none. `advice` says where they belong. It does not throw, because earlier releases
- * ignored them.
+ * Refuses the options of a call that takes none. `advice` says where they belong.
+ *
+ * @throws InvalidArgumentError
  */
-export function warnOfMisplaced (options: unknown, what: string, advice: string): void {
-  for (const name of namesIn(options)) {
-    warnOnce('RAFTMESH_IGNORED_OPTION', `${what}() ignores the option "${name}", because it takes none: ${advice}`)
-  }
+export function checkNoOptions (options: unknown, what: string, advice: string): void {
+  const [name] = namesIn(options)
+  if (name !== undefined) throw new InvalidArgumentError(`${what}() takes no options, got "${name}": ${advice}`)
 }
 
 /** Returns the names of the options that are set. `Array.map` passes an index and an array, which are no options. */

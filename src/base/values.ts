@@ -61,6 +61,15 @@ export function parseDuration (text: string): number | undefined {
   return Number.isFinite(ms) ? Number(ms.toFixed(3)) : undefined
 }
 
+/**
+ * Returns the number of an age without a unit that was probably not meant in ms: less than a minute, or whole days in seconds, as BullMQ
+ * counts. Otherwise it returns undefined.
+ */
+export function doubtfulAge (age: unknown): number | undefined {
+  const ms = typeof age === 'string' ? parseNumber(age) : age
+  return typeof ms === 'number' && (ms < 60_000 || (ms % 86_400 === 0 && ms % 60_000 !== 0)) ? ms : undefined
+}
+
 /** `K`, `M` and `G` alone are missing on purpose: they are powers of 1,024 for Docker, and of 1,000 for Kubernetes. */
 const SIZE_UNITS = byName(
   [1, 'b byte bytes'],

@@ -31,7 +31,6 @@ import { storedBackupCommands } from './commands/stored-backups.js'
 import { watchCommands } from './commands/watch.js'
 import { fileArgument, pathOption } from './path-arguments.js'
 import { DASHES } from './shared-options.js'
-import { warnOnce } from '../base/warn.js'
 import { UsageError } from './usage-error.js'
 import type { Command, CommandSpec, OptionSpec, Parsed, RunContext } from './command.js'
 
@@ -131,28 +130,39 @@ export function parseCommand (
 }
 
 function parse (name: CommandName, spec: CommandSpec, argv: string[]): { values: Record<string, unknown>, positionals: string[] } {
-  const all: Record<string, OptionSpec> = { ...spec.options, help: { type: 'boolean', short: 'h', help: '' } }
+  const all: Record<string, OptionSpec> = {
+    ...spec.options, help: { type: 'boolean', short: 'h', help: '' }, 'allow-fffd': { type: 'boolean', help: '' }
+  }
   const options = Object.fromEntries(Object.entries(all).map(([key, { type, multiple, short }]) => {
     return [key, { type, ...(multiple === true ? { multiple } : {}), ...(short === undefined ? {} : { short }) }]
   }))
   const { args, switches } = takeSwitches(name, spec, argv)
   // Node has decoded the arguments already.
-  if (args.some(argument => argument.includes('\ufffd'))) {
-    warnOnce('RAFTMESH_NOT_UNICODE', 'An argument contains U+FFFD, which replaces all bytes that are not UTF-8. So two different ' +
-      'names can become the same. Convert the argument to UTF-8')
+  if (args.some(argument => argument.includes('\ufffd')) && !args.includes('--allow-fffd')) {
+    throw new UsageError('An argument contains U+FFFD, which replaces all bytes that are not UTF-8, so two different names could become ' +
+      'the same. Convert the argument to UTF-8, or add --allow-fffd if you mean this character', name)
   }
+  const { values, positionals, tokens } = asUsage(name, spec, () => {
+    return parseArgs({ args, options, allowPositionals: true, strict: true, tokens: true })
+  })
+  for (const token of tokens) {
+    if (token.kind !== 'option' || token.value === undefined || all[token.name].multiple === true) continue
+    if (token.value !== values[token.name]) throw repeated(token.name, name)
+  }
+  return { values: { ...values, ...switches }, positionals }
+}
+
+function asUsage<T> (name: CommandName, spec: CommandSpec, read: () => T): T {
   try {
-    const { values, positionals, tokens } = parseArgs({ args, options, allowPositionals: true, strict: true, tokens: true })
-    for (const token of tokens) {
-      if (token.kind !== 'option' || token.value === undefined || all[token.name].multiple === true) continue
-      if (token.value === values[token.name]) continue
-      // Without the values, because they may be secrets.
-      warnOnce('RAFTMESH_IGNORED_OPTION', `${name} takes --${token.name} only once, so it uses the last one and ignores the others`)
-    }
-    return { values: { ...values, ...switches }, positionals }
+    return read()
   } catch (error) {
     throw new UsageError(inOneLine((error as Error).message, spec), name)
   }
+}
+
+/** The message lacks the values, because they may be secrets. */
+function repeated (option: string, name: CommandName): UsageError {
+  return new UsageError(`--${option} is given twice, with different values: leave one out`, name)
 }
 
 /** Reads the switches, which may have a value as in `--mdns=off`. Returns the arguments without these values: `parseArgs` refuses them. */
@@ -162,7 +172,9 @@ function takeSwitches (name: CommandName, spec: CommandSpec, argv: string[]): { 
   const args = argv.map((argument, i) => {
     const [, option = '', text = 'true'] = /^--([\w-]+)(?:=(.*))?$/.exec(argument) ?? []
     if (i >= end || spec.options[option]?.type !== 'boolean') return argument
-    switches[option] = toSwitch(text, `--${option}`, name)
+    const isOn = toSwitch(text, `--${option}`, name)
+    if (switches[option] === !isOn) throw repeated(option, name)
+    switches[option] = isOn
     return `--${option}`
   })
   return { args, switches }

@@ -1,7 +1,6 @@
 import { InvalidArgumentError } from '../errors.js'
 import { openToOthers } from '../base/owner-only.js'
 import { tryDecodeText } from '../base/text-file.js'
-import { warnOnce } from '../base/warn.js'
 import { readBytes, refuseSecretAsPath } from './input-file.js'
 import type { Parsed } from './command.js'
 
@@ -29,8 +28,6 @@ function tokenIn (bytes: Buffer, path: string): string {
       'To start a node with a new token, delete the file, and make one with raftmesh keygen --out FILE')
   }
   if (text !== undefined) return text.trim()
-  // Not refused, because a running node may have its token from the same bytes.
-  warnOnce('RAFTMESH_TOKEN_BYTES', `The token file ${path} is not UTF-8 or UTF-16, so some of its bytes do not count: ` +
-    'make a new token with raftmesh keygen --out FILE')
-  return bytes.toString().trim()
+  throw new InvalidArgumentError(`The token file ${path} is not UTF-8 or UTF-16, so some of its bytes would not count: ` +
+    'make a new token with raftmesh keygen --out FILE. If a node runs with this token, replace each invalid byte by U+FFFD to reach it')
 }

@@ -36,7 +36,7 @@ import { checkExpectedIndex } from '../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { copyResponseBytes, freeWhenWritten } from '../wire/index.js'
 import { reasonOf } from '../base/failures.js'
-import { checkSignal, warnOfIgnored } from '../base/arguments.js'
+import { checkSignal, checkOptionNames } from '../base/arguments.js'
 import { printAs } from '../base/print-as.js'
 import type {
   ApplyOptions, ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Session,
@@ -138,7 +138,7 @@ export class Client extends AdminHandle implements ClientApi {
   protected get pollMs (): number { return clientPollMs(this.#init.options.attemptMs) }
 
   async apply (command: Uint8Array, options?: CallOptions & ApplyOptions): Promise<Proposed> {
-    warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'needsVersion', 'timeoutMs'])
+    checkOptionNames(options, 'apply', [...CALL_OPTIONS, 'needsVersion', 'timeoutMs'])
     if (!isBytes(command)) throw new InvalidArgumentError('The command must be a Uint8Array')
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.
     try {
@@ -240,7 +240,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async barrier (options?: CallOptions): Promise<number> {
-    warnOfIgnored(options, 'barrier', CALL_OPTIONS)
+    checkOptionNames(options, 'barrier', CALL_OPTIONS)
     try {
       this.context.signal.throwIfAborted()
       return await this.#reads.barrier(options ?? undefined)
@@ -257,7 +257,7 @@ export class Client extends AdminHandle implements ClientApi {
     return index
   }
 
-  async commandSet (options?: AbortOptions): Promise<number> { return commandSetOf(await this.stats(options)) }
+  async commandSet (options?: AbortOptions): Promise<number> { return commandSetOf(await this.stats({ signal: options?.signal })) }
 
   async latestRevision (options?: AbortOptions): Promise<number> {
     const read: Read<number> = (response, peer) => requireField(response.index?.revision, 'a revision', peer)
@@ -265,7 +265,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async members (options?: CallOptions): Promise<RemoteMembers> {
-    warnOfIgnored(options, 'members', CALL_OPTIONS)
+    checkOptionNames(options, 'members', CALL_OPTIONS)
     const { members, clusterId, configurationIndex, leader, term, provisional } = await this.#requests.request('members', { members: {} },
       (response, peer) => requireField(response.memberList, 'a list of members', peer), this.#route(options))
     return readable('a list of members', () => ({
@@ -282,7 +282,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async stats (options: AbortOptions & { member?: PeerId | string } = {}): Promise<ClusterStats> {
-    warnOfIgnored(options, 'stats', ['signal', 'member'])
+    checkOptionNames(options, 'stats', ['signal', 'member'])
     const { member, signal } = options
     const at = member === undefined ? undefined : checkPeer(member, 'member')
     const { json } = await this.#requests.request('stats', { stats: {} },
@@ -291,14 +291,14 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async policy (options?: CallOptions): Promise<GroupPolicy> {
-    warnOfIgnored(options, 'policy', CALL_OPTIONS)
+    checkOptionNames(options, 'policy', CALL_OPTIONS)
     const { text } = await this.#requests.request('policy', this.#inNameOfPool({ readPolicy: {} }),
       (response, peer) => requireField(response.policy, 'a policy', peer), this.#route(options))
     return readable('a policy', () => viewPolicy(decodePolicy(text)))
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
-    warnOfIgnored(options, 'backup')
+    checkOptionNames(options, 'backup')
     const { namespace } = this
     const { keys } = this.#init.options
     return traceStream(backupStream({ namespace, keys, takeSnapshot: async () => await this.#takeSnapshot(options) }), options)
@@ -360,7 +360,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
-    warnOfIgnored(options, 'transferLeadership')
+    checkOptionNames(options, 'transferLeadership')
     const transfer = to === undefined ? {} : { peer: checkPeer(to, 'to').toString() }
     await this.#administer('a transfer of leadership', { transfer }, readIndex, { signal: options?.signal, write: true })
   }
@@ -408,7 +408,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async joinVoter (options?: CallOptions & { incarnation?: string }): Promise<VoteResult> {
-    warnOfIgnored(options, 'joinVoter', [...CALL_OPTIONS, 'incarnation'])
+    checkOptionNames(options, 'joinVoter', [...CALL_OPTIONS, 'incarnation'])
     const route = this.#route(options)
     for (let tries = 1; ; tries++) {
       const { clusterId, configurationIndex } = await this.members({ signal: options?.signal, peer: options?.peer })
@@ -428,7 +428,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async exchangePeers (options?: CallOptions): Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>> {
-    warnOfIgnored(options, 'exchangePeers', CALL_OPTIONS)
+    checkOptionNames(options, 'exchangePeers', CALL_OPTIONS)
     const { peers } = await this.#requests.request('exchangePeers', { exchangePeers: { peers: [], serving: false } },
       (response, peer) => requireField(response.peerList, 'a list of peers', peer), this.#route(options))
     const found = await Promise.all(peers.map(async (info: PeerInfo) => {

@@ -1,5 +1,4 @@
 import { checkOptions, describe } from '../base/arguments.js'
-import { warnOnce } from '../base/warn.js'
 import { InvalidArgumentError } from '../errors.js'
 import { createBareServer } from './bare-server.js'
 import { isLoopbackAddress } from './connection.js'
@@ -77,16 +76,9 @@ function withStreamLimit (options: GatewayOptions): GatewayOptions {
   return { ...options, limits: { ...options.limits, streams } }
 }
 
-/** Refuses null and a text. Other wrong values only get a warning, because earlier releases ignored them. */
 function checkIsObject (given: unknown): void {
-  if (typeof given === 'number') {
-    warnOnce('RAFTMESH_IGNORED_OPTION', `serveHttp() ignores the number ${given}, and takes any free port: pass { port: ${given} }`)
-  } else if (given === null || (typeof given === 'string' && given !== '')) {
-    throw new InvalidArgumentError(`The options of serveHttp must be an object such as { port: 8080 }, got ${describe(given)}`)
-  } else if (typeof given !== 'object' || Array.isArray(given)) {
-    const kind = Array.isArray(given) ? 'an array' : `a ${typeof given}`
-    warnOnce('RAFTMESH_IGNORED_OPTION', `serveHttp() ignores ${kind}, and takes any free port: pass an object such as { port: 8080 }`)
-  }
+  if (typeof given === 'object' && given !== null && !Array.isArray(given)) return
+  throw new InvalidArgumentError(`The options of serveHttp must be an object such as { port: 8080 }, got ${describe(given)}`)
 }
 
 /** A name other than localhost may mean any address, so it counts as one that others can reach. */

@@ -5,7 +5,7 @@ import { forCaller, rethrowFor, traceCalls } from '../base/caller-stack.js'
 import { copyOf } from '../base/bytes.js'
 import { withSummary } from '../base/print-as.js'
 import { singleUse } from '../wire/command/single-use.js'
-import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
+import { checkNumber, checkOptions, checkSignal, toBytes, checkNoOptions, withOwnBytes } from '../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
   toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withIncrementedKey
@@ -335,29 +335,29 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async tryLock (name: string, options?: LeaseOptions): Promise<Lock | undefined> { return await tryLock(this.recipes, name, options) }
 
   semaphore (name: string, permits: number, options?: never): Semaphore {
-    warnOfMisplaced(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
+    checkNoOptions(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
     return traceCalls(semaphore(this.recipes, name, permits))
   }
 
   election (name: string, options?: never): Election {
-    warnOfMisplaced(options, 'election', 'pass ttl, wait and signal to campaign()')
+    checkNoOptions(options, 'election', 'pass ttl, wait and signal to campaign()')
     return traceCalls(election(this.recipes, name))
   }
 
   namedBarrier (name: string, options?: never): NamedBarrier {
-    warnOfMisplaced(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
+    checkNoOptions(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
     return traceCalls(namedBarrier(this.recipes, name))
   }
 
   doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
-    warnOfMisplaced(options, 'doubleBarrier', 'pass ttl and signal to enter()')
+    checkNoOptions(options, 'doubleBarrier', 'pass ttl and signal to enter()')
     return doubleBarrier(this.recipes, name, count)
   }
 
   get cron (): CronApi { return new Cron(this.recipes, this) }
 
   queue (name: string, options?: never): Queue {
-    warnOfMisplaced(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
+    checkNoOptions(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
     return new Queue(this.recipes, name)
   }
 

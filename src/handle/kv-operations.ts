@@ -1,7 +1,7 @@
 import { toString } from 'uint8arrays/to-string'
 import { ConflictError, InvalidArgumentError, InvalidValueError, withKey } from '../errors.js'
 import {
-  checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, toKeyBytes, viewBytes
+  checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toKeyBytes, viewBytes
 } from '../base/arguments.js'
 import { encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../machine/kv/commands/kv-types.js'
@@ -198,7 +198,7 @@ export function resolveScan (options: ScanOptions = {}): ResolvedScan {
   const reverse = checkBoolean(options.reverse, false, 'reverse')
   return {
     ...freshness(options),
-    span: options.after === undefined ? toSpan(options) : spanAfter(toSpan(options), toBytes(options.after, 'after'), reverse),
+    span: options.after === undefined ? toSpan(options) : spanAfter(toSpan(options), toKeyBytes(options.after, 'after'), reverse),
     limit: checkNumber(options.limit, PAGE, 'limit', { min: 1, max: MAX_PAGE, integer: true }),
     keysOnly: checkBoolean(options.keysOnly, false, 'keysOnly'),
     reverse,
@@ -220,7 +220,7 @@ export function resolveKeys (options: KeysOptions = {}): ResolvedKeys {
   const span = toSpan({ prefix: options.prefix ?? '' })
   return {
     ...freshness(options),
-    span: options.after === undefined ? span : spanAfter(span, toBytes(options.after, 'after'), false),
+    span: options.after === undefined ? span : spanAfter(span, toKeyBytes(options.after, 'after'), false),
     limit: checkNumber(options.limit, Infinity, 'limit', { min: 0, max: MAX_INDEX, integer: true })
   }
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'
-import { warnOfIgnored } from '../base/arguments.js'
+import { checkOptionNames } from '../base/arguments.js'
 import { forCaller, traceCalls, traceStream } from '../base/caller-stack.js'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
@@ -116,7 +116,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   }
 
   async barrier (options?: AskOptions): Promise<number> {
-    warnOfIgnored(options, 'barrier', Object.keys(this.barrierOptions({})))
+    checkOptionNames(options, 'barrier', Object.keys(this.barrierOptions({})))
     try {
       this.context.signal.throwIfAborted()
       return await this.#reads.barrier(this.barrierOptions(options ?? {}))
@@ -135,7 +135,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
-    warnOfIgnored(options, 'backup')
+    checkOptionNames(options, 'backup')
     return traceStream(this.#pieces(options?.signal), options)
   }
 

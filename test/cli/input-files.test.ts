@@ -109,10 +109,9 @@ it.each([
   ['a list of more than', `{"then":[${'{},'.repeat(100_000)}`]
 ])('refuses a transaction before it is parsed: %s', async (message, text) => { await expect(txnOf(await file(text))).rejects.toThrow(message) })
 
-it('keeps the token of a binary file, with a warning', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
-  expect(await tokenOf(Buffer.from(`${key}\xfc`, 'latin1'))).toBe(`${key}\ufffd`)
-  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('is not UTF-8'), expect.anything())
+it('refuses the token of a binary file, and says how to write the one that a node has', async () => {
+  await expect(tokenOf(Buffer.from(`${key}\xfc`, 'latin1'))).rejects.toThrow(/is not UTF-8.*U\+FFFD/)
+  expect(await tokenOf(Buffer.from(`${key}\ufffd`))).toBe(`${key}\ufffd`)
 })
 
 it('keeps the key of a file that was read without an encoding, and warns once', () => {

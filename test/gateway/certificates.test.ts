@@ -47,11 +47,10 @@ it.each([['expired', 1], ['node', 0]])('a server that starts with %s.crt gives %
   expect(warn.mock.calls.filter(([message]) => String(message).includes('has expired'))).toHaveLength(count)
 })
 
-it('refuses null as a certificate, and warns of settings of TLS that it ignores', async () => {
+it('refuses null as a certificate, and settings of TLS that it would ignore', async () => {
   await using node = await createNode()
   await expect(node.serveHttp({ tls: null as never })).rejects.toThrow('give both in PEM format, or leave out tls')
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   const tls = { cert: await pem('node.crt'), key: await pem('node.key'), requestCert: true }
-  await (await node.serveHttp({ tls })).close()
-  expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('ignores the option "tls.requestCert"')])
+  await expect(node.serveHttp({ tls })).rejects.toThrow('Unknown option "requestCert"')
+  await expect(node.serveHttp(0 as never)).rejects.toThrow('an object such as { port: 8080 }')
 })

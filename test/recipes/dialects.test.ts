@@ -54,11 +54,10 @@ describe('a schedule of another tool', () => {
   })
 })
 
-it('a date in seconds causes a warning, and one in ms does not', async () => {
-  for (const [at, count] of [[1, 0], [world.clock.wall() + 5_000, 0], [1_800_000_000, 2]]) {
+it('a date in ms is taken, also if it has passed', async () => {
+  for (const at of [1, world.clock.wall() + 5_000]) {
     await world.run(client.queue('q').push('v', { at }))
     await world.run(client.cron.add({ name: `j${at}`, schedule: { at }, delivery }))
-    expect(warnings).toEqual(Array.from({ length: count }, () => expect.stringContaining('multiply it by 1,000')))
   }
 })
 
@@ -67,20 +66,19 @@ describe('an import', () => {
     await world.run(importEntries(client, parseEntries(Readable.from(entries.map(entry => JSON.stringify(entry))), options)))
   }
 
-  it('warns of values that a filter has taken out of an export', async () => {
+  it('refuses values that a filter has taken out of an export', async () => {
     const encoded = [{ key: 'a', value: btoa('one') }, { key: 'b', value: btoa('three') }, { key: 'bytes', value: '/w==' }]
     await importLines(encoded, { format: 'plain' })
     await importLines([...encoded, { key: 'c', value: 'some text' }])
     await importLines([{ key: 'a', value: 'AAAA' }])
-    expect(warnings).toEqual([])
-    await importLines(encoded)
-    expect([warnings, await world.run(client.getText('b'))]).toEqual([[expect.stringContaining('look like base64')], btoa('three')])
+    await expect(importLines([...encoded, { key: 'new', value: 'AAAA' }])).rejects.toThrow('look like base64')
+    expect([await world.run(client.getText('b')), await world.run(client.getText('new'))]).toEqual([btoa('three'), undefined])
   })
 
-  it('warns of a ttl that is a date', async () => {
-    await importLines([{ key: 'a', value: 'v', ttl: '21d' }])
-    expect(warnings).toEqual([])
-    await importLines([{ key: 'a', value: 'v', ttl: 1_798_740_000 }, { key: 'b', value: 'v', ttl: 1_798_740_000_000 }])
-    expect(warnings).toEqual([expect.stringContaining('in about three weeks'), expect.stringContaining('in decades')])
+  it('refuses a ttl that is a date', async () => {
+    for (const ttl of ['21d', 21 * 86_400_000, '1798740000ms']) await importLines([{ key: 'a', value: 'v', ttl }])
+    for (const ttl of [1_798_740_000, 1_798_740_000_000]) {
+      await expect(importLines([{ key: 'a', value: 'v', ttl }])).rejects.toThrow('looks like a date')
+    }
   })
 })

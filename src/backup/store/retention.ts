@@ -1,5 +1,5 @@
 import { checkDuration, checkInteger, checkOptions } from '../../base/arguments.js'
-import { warnOnce } from '../../base/warn.js'
+import { doubtfulAge } from '../../base/values.js'
 import { InvalidArgumentError } from '../../errors.js'
 import type { Duration } from '../../base/values.js'
 
@@ -11,9 +11,6 @@ export type BackupKeep = number | string | { readonly count?: number | undefined
 
 /** {@link BackupKeep} in numbers. `age` is in ms. */
 export interface Retention { readonly count?: number, readonly age?: number }
-
-/** A shorter age without a unit was probably meant in days or seconds. */
-const PLAUSIBLE_MS = 60 * 60_000
 
 /**
  * Checks a {@link BackupKeep}. `what`: its name, for the error message.
@@ -30,11 +27,11 @@ export function resolveKeep (keep: BackupKeep, what = 'keep'): Retention {
   checkOptions(keep, ['count', 'age'], what)
   const { count, age } = keep ?? {}
   if (count === undefined && age === undefined) throw new InvalidArgumentError(`${what} needs a count, an age, or both`)
-  if (typeof age === 'number' && age > 0 && age < PLAUSIBLE_MS) {
-    warnOnce('RAFTMESH_DURATION_UNIT', `${what}.age is ${age} ms, so nearly all backups are deleted. ` +
-      `Write '${age}d' if you mean days, or '${age}ms' to confirm it`)
-  }
-  return { ...count === undefined ? {} : countOf(count, `${what}.count`), ...age === undefined ? {} : ageOf(age, `${what}.age`) }
+  const checked = { ...count === undefined ? {} : countOf(count, `${what}.count`), ...age === undefined ? {} : ageOf(age, `${what}.age`) }
+  const ms = doubtfulAge(age)
+  if (ms === undefined) return checked
+  throw new InvalidArgumentError(`${what}.age is ${ms} without a unit. As ms, it would delete nearly all backups: ` +
+    `write '${ms}d' for days, '${ms}s' for seconds, or '${ms}ms'`)
 }
 
 /** Returns whether the rules keep a backup. `position` is 0 for the newest one. */

@@ -14,7 +14,7 @@ import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, Context, Handler, Parsed } from '../command.js'
 import type { ImportedEntry } from '../../recipes/import/import-entries.js'
-import type { EntryFormat } from '../../recipes/import/parse-entries.js'
+import type { EntryFormat, ParseEntriesOptions } from '../../recipes/import/parse-entries.js'
 
 /** A pipe cannot be read twice. This much of it is checked in memory before the first write. */
 const READ_AHEAD = { bytes: 32 * 1024 * 1024, entries: 100_000 }
@@ -43,7 +43,7 @@ async function checkedEntries (parsed: Parsed, context: Context): Promise<AsyncI
   const path = parsed.positionals[1] ?? ''
   const info = path === STANDARD_STREAM ? undefined : await stat(path).catch((cause: unknown) => { throw unreadable(path, cause) })
   if (info?.isDirectory() === true) {
-    const option = ['format', 'encoding'].find(name => parsed.text(name) !== undefined)
+    const option = ['format', 'encoding', 'ttl-unit'].find(name => parsed.text(name) !== undefined)
     if (option === undefined) return filesIn(path, context)
     throw new UsageError(`--${option} does not apply to a directory, whose files are stored byte for byte`, 'import')
   }
@@ -67,8 +67,9 @@ async function * entriesIn (path: string, parsed: Parsed, { signal }: Context): 
     yield * addAbortSignal(signal, isInput ? process.stdin : createReadStream(path))
   }
   const format = parsed.text('format') as EntryFormat | undefined
+  const ttlUnit = parsed.text('ttl-unit') as ParseEntriesOptions['ttlUnit']
   try {
-    yield * parseEntries(pieces(), { format, encoding: parsed.text('encoding'), ignoreFields: parsed.list('ignore-field') })
+    yield * parseEntries(pieces(), { format, ttlUnit, encoding: parsed.text('encoding'), ignoreFields: parsed.list('ignore-field') })
   } catch (cause) {
     signal.throwIfAborted()
     throw unreadable(isInput ? 'standard input' : path, cause)
@@ -113,6 +114,7 @@ export const importCommands = {
       format: { type: 'string', value: 'FORMAT', help: 'plain, such as {"key":"k","value":"v"}, etcd or consul (default: recognized)' },
       encoding: { type: 'string', value: 'NAME', help: 'encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252' },
       'ignore-field': { type: 'string', multiple: true, value: 'NAME', help: 'leave out this field of the entries (repeatable)' },
+      'ttl-unit': { type: 'string', value: 'UNIT', help: 'ms or s: the unit of the ttls that have none' },
       ...reach
     },
     run: withClient(importData)

@@ -129,7 +129,7 @@ const keeping = (setting: 'keep' | 'keepDead', items: string, unset: 'none' | 'a
 ) => {
   const queue = client.queue(name)
   const age = parsed.number('age')
-  // An age with a unit stays a text, because only a bare number gets the warning that it may mean seconds.
+  // An age with a unit stays a text, because a bare number is refused if it may mean seconds.
   const hasUnit = age !== undefined && parseNumber(parsed.text('age') ?? '') === undefined
   const wanted = { count: parsed.number('count'), age: hasUnit ? `${age}ms` as const : age }
   const isGiven = (wanted.count ?? wanted.age) !== undefined

@@ -127,12 +127,11 @@ function keepEndpoints (setting: 'keep' | 'keepDead', route: string, summaries: 
       ...shared,
       method: 'POST',
       summary: summaries.set,
-      body: z.strictObject({ count: z.int().min(1).optional(), age: durationSchema().optional().describe('In ms, or such as 7d') }),
+      body: z.strictObject({ count: z.int().min(1).optional(), age: z.union([z.int(), z.string()]).optional().describe('Such as 7d, or in ms') }),
       needsBody: true,
       handle: async call => {
         const { body: { count, age }, signal } = call
-        // With its unit, because a warning about a bare number would reach the operator of the gateway, and not the caller.
-        await queueToChange(call).configure({ [setting]: { count, age: age === undefined ? undefined : `${age}ms` } }, { signal })
+        await queueToChange(call).configure({ [setting]: { count, age } }, { signal })
         return noContent()
       }
     }),

@@ -2,7 +2,7 @@ import { isLargeAnswer } from '../../protocol/answer-size.js'
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkMachineVersion, machineVersionOf } from '../../base/machine-version.js'
 import { forCaller, traceCalls, traceStream } from '../../base/caller-stack.js'
-import { checkSignal, warnOfIgnored } from '../../base/arguments.js'
+import { checkSignal, checkOptionNames } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { backupStream } from '../../backup/backup.js'
 import { availabilityOf } from './requests/availability.js'
@@ -156,7 +156,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get #share (): Share { return this.host.node.scheduler.serving(this.namespace) }
 
   async apply (command: Uint8Array, options?: WriteOptions & ApplyOptions): Promise<Proposed> {
-    warnOfIgnored(options, 'apply', ['signal', 'forward', 'needsVersion', 'timeoutMs'])
+    checkOptionNames(options, 'apply', ['signal', 'forward', 'needsVersion', 'timeoutMs'])
     checkCommand(command, this.host.options.limits)
     if (this.host.options.machine === undefined) {
       throw new InvalidArgumentError(`${this.namespace} has the built-in KV: use set, delete or batch; ` +
@@ -246,7 +246,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async barrier (options?: AbortOptions): Promise<number> {
-    warnOfIgnored(options, 'barrier')
+    checkOptionNames(options, 'barrier')
     let index: number
     try {
       if (this.#isStarting) await this.#whenStarted(options)
@@ -272,7 +272,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
-    warnOfIgnored(options, 'backup')
+    checkOptionNames(options, 'backup')
     const { namespace, host: { snapshots, options: { keys, poolSettings } } } = this
     const takeSnapshot = async (): Promise<SnapshotReader> => {
       if (this.#isStarting && !this.#member.isDirectoryLost) await this.#whenStarted(options)
@@ -287,7 +287,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   state (): ClusterState { return this.#member.state }
 
   async waitForLeader (options?: AbortOptions): Promise<PeerId> {
-    warnOfIgnored(options, 'waitForLeader')
+    checkOptionNames(options, 'waitForLeader')
     // No timeout: a group that is forming may take longer than any one request should.
     return await this.#member.whenLeader(Infinity, options?.signal)
   }
@@ -298,7 +298,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async joinVoter (options?: AbortOptions): Promise<VoteResult> {
-    warnOfIgnored(options, 'joinVoter')
+    checkOptionNames(options, 'joinVoter')
     if (this.#isStarting) await this.#whenStarted(options)
     const { timeoutMs, signal } = this.#requestOptions(options)
     const { host, namespace } = this
@@ -338,7 +338,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async raiseMachineVersion (version: number, options?: AbortOptions): Promise<void> {
-    warnOfIgnored(options, 'raiseMachineVersion')
+    checkOptionNames(options, 'raiseMachineVersion')
     const { reads, log, options: { machine, machineVersion: known = 0 } } = this.host
     if (machine === undefined) throw new InvalidArgumentError(`${this.namespace} has the built-in KV, which has no version to raise`)
     if (checkMachineVersion(version, 'version') > known) {
@@ -352,7 +352,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
-    warnOfIgnored(options, 'transferLeadership')
+    checkOptionNames(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#isStarting) await this.#whenStarted(options)
     const limits = this.#requestOptions(options)
@@ -427,7 +427,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async close (options?: AbortOptions): Promise<void> {
-    warnOfIgnored(options, 'close')
+    checkOptionNames(options, 'close')
     await this.host.close(options)
   }
 

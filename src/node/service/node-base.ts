@@ -1,6 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { checkReady } from '../../api/ready-options.js'
-import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
+import { checkBoolean, checkOptions, checkSignal, checkOptionNames } from '../../base/arguments.js'
 import { systemClock } from '../../base/async/clock.js'
 import { rethrowFor, traceCalls } from '../../base/caller-stack.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
@@ -42,7 +42,7 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
   }
 
   async stop (options: StopOptions = {}): Promise<void> {
-    warnOfIgnored(options, 'stop', ['leave', 'onProgress'])
+    checkOptionNames(options, 'stop', ['leave', 'onProgress'])
     const leave = Boolean(options.leave)
     const onProgress = typeof options.onProgress === 'function' ? options.onProgress : undefined
     if (this.#stopped === undefined) this.#leaves = leave

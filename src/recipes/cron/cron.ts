@@ -1,6 +1,6 @@
 import { ConflictError, InvalidArgumentError, MembershipError, NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
-import { checkBoolean, checkInteger, checkOptions, describe, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { checkBoolean, checkInteger, checkOptions, describe, checkOptionNames, withOwnBytes } from '../../base/arguments.js'
 import { checkConditions } from '../../base/conditions.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
@@ -11,6 +11,7 @@ import { overdueBy } from './overdue.js'
 import {
   encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun, workersPrefix
 } from './rows.js'
+import { isUnixSeconds, unixSecondsError } from '../shared/unix-seconds.js'
 import { Worker } from './worker.js'
 import { printAs } from '../../base/print-as.js'
 import { slowDown } from '../shared/waiting.js'
@@ -52,6 +53,7 @@ export class Cron implements CronApi {
     }
     const own = withOwnBytes(job)
     const { name, ...given } = own
+    if (isUnixSeconds(atOf(own))) await this.#checkIsStored(name, atOf(own), signal)
     for (let tries = 1; ; tries++) {
       const added = await this.#create(own, signal)
       if (added !== undefined) return added
@@ -88,6 +90,7 @@ export class Cron implements CronApi {
 
   async update (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: UpdateOptions): Promise<Job> {
     const own = withOwnBytes(changes)
+    if (isUnixSeconds(atOf(own))) await this.#checkIsStored(name, atOf(own), options?.signal)
     return await this.#change(name, options, (definition, now) => changedDefinition(definition, own, now), own?.paused !== undefined)
   }
 
@@ -130,14 +133,14 @@ export class Cron implements CronApi {
   }
 
   async get (name: string, options: AbortOptions = {}): Promise<Job | undefined> {
-    warnOfIgnored(options, 'cron.get')
+    checkOptionNames(options, 'cron.get')
     const { signal } = options
     const found = await this.#known(checkName(name, 'The name of a job'), signal)
     return found === undefined ? undefined : await this.#viewWithOverdue(name, found, signal)
   }
 
   async list (options: AbortOptions = {}): Promise<Job[]> {
-    warnOfIgnored(options, 'cron.list')
+    checkOptionNames(options, 'cron.list')
     const { signal } = options
     const progress = new Map<string, Seen<JobProgress>>()
     const jobs = new Map<string, Known>()
@@ -249,6 +252,12 @@ export class Cron implements CronApi {
     }
   }
 
+  /** Refuses a time that looks like seconds, unless the job has it already: programs declare their jobs at each start. */
+  async #checkIsStored (name: string, at: number, signal: AbortSignal | undefined): Promise<void> {
+    const found = await this.#known(checkName(name, 'The name of a job'), signal)
+    if (found === undefined || !sameSchedule(found.job.record.schedule, { at })) throw unixSecondsError(at, `the job "${name}"`)
+  }
+
   async #known (name: string, signal: AbortSignal | undefined): Promise<Known | undefined> {
     const [{ row: first }, { row: second }] = await Promise.all([
       this.context.kv.read(jobKey(name), { signal }),
@@ -286,6 +295,12 @@ export class Cron implements CronApi {
   #view (name: string, { job, progress }: Known): Job {
     return viewJob(name, job.record, job.version, progress.record, this.context.clock.wall())
   }
+}
+
+/** Returns the `at` of options that are not checked yet, or NaN if it is no number. */
+function atOf (options: { readonly schedule?: unknown } | undefined): number {
+  const { at } = Object(options?.schedule) as { at?: unknown }
+  return typeof at === 'number' ? at : NaN
 }
 
 function knownOf (job: Seen<Definition>, progress: Seen<JobProgress>): Known {

@@ -1,7 +1,6 @@
 import { isDate } from '../../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, quote, toBytes } from '../../base/arguments.js'
-import { warnIfUnixSeconds } from '../shared/unix-seconds.js'
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
 import { dialectWarning } from './dialects.js'
@@ -39,24 +38,23 @@ export function newDefinition (job: RemovableOptions<NewJob>, now: number): Defi
 export function changedDefinition (old: Definition, changes: Changes<RemovableOptions<JobOptions>>, now: number): Definition {
   checkOptions(changes, OPTIONS, 'the changes of a job')
   const given = withoutUndefined(changes)
-  if (given.schedule === null) warnOnce('RAFTMESH_IGNORED_OPTION', 'The schedule of a job cannot be removed: pause or remove the job')
+  if (given.schedule === null) throw new InvalidArgumentError('The schedule of a job cannot be removed: pause or remove the job')
   const { schedule: was } = old
   const schedule = given.schedule ?? plainSchedule(was)
   const keepsZone = 'cron' in was && typeof schedule === 'string' && given.timeZone !== null
   const timeZone = given.timeZone ?? (keepsZone ? was.timeZone : undefined)
-  const isSame = (given.schedule ?? undefined) === undefined && given.timeZone === undefined
+  const isSame = given.schedule === undefined && given.timeZone === undefined
   const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(toRetries(given.retries) ?? {}) }
   const options = withoutNulls({ ...old, data: fromBase64(old.data), ...given, schedule, retries })
   return complete(options, isSame ? was : toSchedule(schedule, timeZone, now))
 }
 
-/** Reads a number as `max`, and false as no retries. Other values without fields are ignored with a warning. */
+/** Reads a number as `max`, and false as no retries. */
 function toRetries<T> (given: T): T | { max: number } | undefined {
   if (given === false) return { max: 0 }
   if (typeof given === 'number' && Number.isInteger(given) && given >= 0 && given <= MAX_RETRIES) return { max: given }
   if (given === undefined || typeof given === 'object' || Object.keys(given).length > 0) return given
-  warnOnce('RAFTMESH_IGNORED_OPTION', `A job ignores the option retries, which is ${describe(given)}: pass an object such as { max: 2 }`)
-  return undefined
+  throw new InvalidArgumentError(`retries must be an object such as { max: 2 }, got ${describe(given)}`)
 }
 
 function withoutUndefined<T extends object> (options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
@@ -199,7 +197,6 @@ function toSchedule (schedule: Schedule, timeZone: string | undefined, now: numb
   if ('every' in schedule) return { every: checkEvery(schedule.every) }
   const at = typeof schedule.at === 'string' ? parseTime(schedule.at) : schedule.at
   if (at === undefined) throw new InvalidArgumentError(`at must be ${FORMS.time}, got ${quote(schedule.at)}`)
-  warnIfUnixSeconds(at, 'The time at of a job')
   return { at: checkInteger(isDate(at) ? at.getTime() : at, 0, MAX_TIME, 'at') }
 }
 

@@ -1,17 +1,20 @@
 import { isBytes } from '../../base/realms.js'
 import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../errors.js'
-import { checkBoolean, checkDuration, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
+import { checkBoolean, checkDuration, checkOptionNames, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
-import { warnOnce } from '../../base/warn.js'
+import { parseNumber } from '../../base/values.js'
 import { isUnixSeconds } from '../shared/unix-seconds.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-import type { KeyValue, Value } from '../key-value.js'
+import type { KeyValue, Row, Value } from '../key-value.js'
 
 export interface ImportedEntry {
   readonly key: string | Uint8Array
   readonly value: Value
-  /** Time to live in ms, which counts from the write of the entry. Default: the key is permanent. */
+  /**
+   * Time to live in ms, which counts from the write of the entry. Default: the key is permanent. One that is shorter than ten seconds, or
+   * looks like a date, needs a unit, as in `'300ms'`.
+   */
   readonly ttl?: Duration | undefined
 }
 
@@ -21,7 +24,7 @@ export type EntryToImport = Omit<ImportedEntry, 'ttl'> & { readonly ttl?: Durati
 export interface ImportOptions extends AbortOptions {
   /** Makes all keys permanent, for entries whose field `ttl` means something else. Default false. */
   readonly ignoreTtl?: boolean | undefined
-  /** Called at the end if keys have got a ttl. Without it, a ttl of less than ten seconds causes a warning. */
+  /** Called at the end if keys have got a ttl. */
   readonly onTtls?: ((ttls: { readonly count: number, readonly shortestMs: number }) => void) | undefined
   /** Called after each batch with the number of entries that are written so far. */
   readonly onProgress?: ((written: number) => void) | undefined
@@ -46,7 +49,8 @@ const PLAUSIBLE_TTL_MS = 10_000
 export async function importEntries (
   target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<EntryToImport>, options: ImportOptions = {}
 ): Promise<number> {
-  const { signal, onProgress, onTtls = warnOfShortTtls } = options
+  checkOptionNames(options, 'importEntries', ['ignoreTtl', 'onTtls', 'onProgress', 'signal'])
+  const { signal, onProgress, onTtls = () => {} } = options
   const ignoreTtl = checkBoolean(options.ignoreTtl, false, 'ignoreTtl')
   if (typeof onTtls !== 'function') throw new InvalidArgumentError(`onTtls must be a function, got ${describe(onTtls)}`)
   const ttls = { count: 0, shortestMs: Infinity }
@@ -78,7 +82,10 @@ export async function importEntries (
     const isPermanent = ignoreTtl || (entry.ttl ?? -1) === -1
     const ttl = isPermanent ? undefined : checkTtl(entry.ttl, `The ttl of entry ${written + batch.length + 1}`)
     if (ttl !== undefined) Object.assign(ttls, { count: ttls.count + 1, shortestMs: Math.min(ttls.shortestMs, ttl) })
-    warnIfDate(ttl)
+    const doubt = doubtAbout(entry, isPermanent)
+    if (doubt !== undefined) {
+      throw new InvalidArgumentError(`Cannot import entry ${written + batch.length + 1}: ${doubt}. ${written} entries were written before`)
+    }
     batch.push({ type: 'set', key, value, ...ttl === undefined ? {} : { ttl } })
     bytes += size
   }
@@ -87,18 +94,26 @@ export async function importEntries (
   return written
 }
 
-function warnOfShortTtls ({ count, shortestMs }: { count: number, shortestMs: number }): void {
-  if (shortestMs >= PLAUSIBLE_TTL_MS) return
-  warnOnce('RAFTMESH_DURATION_UNIT', `${count} imported keys expire, the first after ${shortestMs} ms, because their entries have a ` +
-    'field ttl. If it means something else, import them again with the option ignoreTtl')
+/** Returns why an entry would probably expire at another time than was meant. The rows of a namespace have their ttls in ms. */
+function doubtAbout (entry: EntryToImport & Partial<Pick<Row, 'modRevision' | 'lease'>>, isPermanent: boolean): string | undefined {
+  if (entry.modRevision === undefined) {
+    const doubt = isPermanent ? undefined : doubtAboutTtl(entry.ttl)
+    return doubt && `its ttl ${doubt}. Write it with a unit, such as '${entry.ttl}s' or '${entry.ttl}ms', or pass ignoreTtl`
+  }
+  if ((entry.lease ?? 0) === 0) return undefined
+  return 'its key has a lease, and would become permanent. Leave out such rows, or pass only their key and value'
 }
 
-/** DynamoDB and others store the date of the expiry as `ttl`. Whole hours were meant as a duration. */
-function warnIfDate (ttl = 0): void {
-  const when = isUnixSeconds(ttl / 1_000) ? 'decades' : isUnixSeconds(ttl) && ttl % 3_600_000 !== 0 ? 'about three weeks' : undefined
-  if (when === undefined) return
-  warnOnce('RAFTMESH_DURATION_UNIT', `The ttl of an imported entry is read as the ms that are left, so its key expires in ${when}. ` +
-    'If it is a date, convert it to the time that is left, and import again')
+/**
+ * Returns the end of a sentence about a ttl without a unit that was probably not meant in ms. DynamoDB and others store the date of the
+ * expiry as `ttl`. Whole hours were meant as a duration.
+ */
+export function doubtAboutTtl (ttl: unknown): string | undefined {
+  const ms = typeof ttl === 'string' ? parseNumber(ttl) : ttl
+  if (typeof ms !== 'number') return undefined
+  if (ms < PLAUSIBLE_TTL_MS) return `has no unit, and as ms it would delete the key after ${ms / 1_000} s`
+  const isDate = isUnixSeconds(ms / 1_000) || (ms % 3_600_000 !== 0 && isUnixSeconds(ms))
+  return isDate ? 'has no unit, and looks like a date, but must be the time that is left' : undefined
 }
 
 /** Returns a ttl in ms. `what` begins the message of the InvalidArgumentError. */

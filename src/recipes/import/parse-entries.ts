@@ -3,11 +3,12 @@ import { checkOneOf, checkOptions, describe, quote } from '../../base/arguments.
 import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
 import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
-import { warnOnce } from '../../base/warn.js'
+import { parseNumber } from '../../base/values.js'
 import { DECODE, fieldAdvice, marksEncoded } from './field-advice.js'
-import { checkTtl } from './import-entries.js'
+import { checkTtl, doubtAboutTtl } from './import-entries.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { SourceFields } from '../../base/json-source.js'
+import type { Duration } from '../../base/values.js'
 import type { ImportedEntry } from './import-entries.js'
 
 /**
@@ -26,6 +27,8 @@ export interface ParseEntriesOptions extends AbortOptions {
   readonly encoding?: string | undefined
   /** Fields to leave out. Any other field that cannot be stored is an error. */
   readonly ignoreFields?: readonly string[] | undefined
+  /** Unit of the ttls that have none. Default: ms, but a ttl that is shorter than ten seconds or looks like a date is an error. */
+  readonly ttlUnit?: 'ms' | 's' | undefined
 }
 
 /** Fields that are stored, or that only count the writes of the other system. */
@@ -60,13 +63,14 @@ const UNSET: Readonly<Record<EntryFormat, ReadonlyMap<string, readonly string[]>
 export async function * parseEntries (
   source: AsyncIterable<Uint8Array | string>, options: ParseEntriesOptions = {}
 ): AsyncGenerator<ImportedEntry> {
-  checkOptions(options, ['format', 'encoding', 'ignoreFields', 'signal'], 'the options of parseEntries')
-  const { format, encoding, ignoreFields = [], signal } = options
+  checkOptions(options, ['format', 'encoding', 'ignoreFields', 'ttlUnit', 'signal'], 'the options of parseEntries')
+  const { format, encoding, ignoreFields = [], ttlUnit, signal } = options
   if (format !== undefined) checkOneOf(format, Object.keys(KNOWN), undefined, 'format')
+  if (ttlUnit !== undefined) checkOneOf(ttlUnit, ['ms', 's'], undefined, 'ttlUnit')
   if (!Array.isArray(ignoreFields)) throw new InvalidArgumentError(`ignoreFields must be an array of names, got ${describe(ignoreFields)}`)
   const pieces = textOf(source, new TextFileDecoder(encoding))
   try {
-    for await (const entry of new EntryParser(new JsonSource(pieces), format, ignoreFields).entries()) {
+    for await (const entry of new EntryParser(new JsonSource(pieces), format, ignoreFields, ttlUnit).entries()) {
       signal?.throwIfAborted()
       yield entry
     }
@@ -93,11 +97,12 @@ async function * textOf (source: AsyncIterable<Uint8Array | string>, decoder: Te
 interface ParsedObject { readonly line: number, readonly fields: SourceFields, readonly isOpen: boolean }
 
 class EntryParser {
-  /** Whether all values so far are valid base64. Only `base64` causes a warning. Not updated if the caller has named a format. */
+  /** Whether all values so far are valid base64. Only `base64` is refused. Not updated if the caller has named a format. */
   #texts: 'unpadded base64' | 'base64' | 'other' = 'unpadded base64'
 
   constructor (
-    private readonly json: JsonSource, private readonly format: EntryFormat | undefined, private readonly ignored: readonly string[]
+    private readonly json: JsonSource, private readonly format: EntryFormat | undefined, private readonly ignored: readonly string[],
+    private readonly ttlUnit: ParseEntriesOptions['ttlUnit']
   ) {}
 
   async * entries (): AsyncGenerator<ImportedEntry> {
@@ -122,8 +127,8 @@ class EntryParser {
         'or accept that with --ignore-field next (option ignoreFields)')
     }
     if (this.#texts === 'base64') {
-      warnOnce('RAFTMESH_BASE64', 'All imported values look like base64, and are stored as they are. If they come from etcd or Consul, ' +
-        'decode them with --format etcd or --format consul. Otherwise confirm them with --format plain (option format)')
+      throw new InvalidArgumentError('All values look like base64. If they come from etcd or Consul, ' +
+        'decode them with --format etcd or --format consul. To store them as they are, use --format plain (option format)')
     }
   }
 
@@ -190,15 +195,16 @@ class EntryParser {
     const isEmpty = format === 'etcd' && !fields.has('value')
     const value = format === 'plain' ? plainField(object, 'value') : isEmpty ? new Uint8Array(0) : bytesOf(object, 'value')
     if (key === undefined || key.length === 0 || value === undefined) throw incomplete(line, fields)
-    if (this.format === undefined && this.#texts !== 'other') this.#noteText(value)
     const isRow = format === 'plain' && fields.has('modRevision')
+    if (this.format === undefined && this.#texts !== 'other' && !isRow) this.#noteText(value)
     this.#checkFields(line, fields, format, (name, source) => {
       return KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true || (isRow && ROW_FIELDS.includes(name))
     })
     if (isRow && (fields.get('lease') ?? '0') !== '0' && !this.ignored.includes('lease')) {
-      warnOnce('RAFTMESH_LEASE_DROPPED', 'Some of the imported keys had a lease. They are stored without one, so they do not expire')
+      throw new InvalidArgumentError(`Line ${line} has a key with a lease, which would become permanent: remove the entry, ` +
+        'or accept that with --ignore-field lease (option ignoreFields)')
     }
-    const ttl = this.ignored.includes('ttl') ? undefined : ttlOf(object)
+    const ttl = this.ignored.includes('ttl') ? undefined : ttlOf(object, this.ttlUnit ?? (isRow ? 'ms' : undefined))
     return ttl === undefined ? { key, value } : { key, value, ttl }
   }
 
@@ -220,9 +226,9 @@ class EntryParser {
           fieldAdvice(name, source, format === 'plain'))
       }
       // A field such as "type" may look harmless in the first entry, and name an encoding only in a later one.
-      if (format === 'plain' && fields.has('value') && marksEncoded(name, source)) {
-        warnOnce('RAFTMESH_BASE64', `The ignored field ${quote(name)} seems to say that some entries are encoded, ` +
-          `but they are stored as they are. To store what they stand for, ${DECODE}`)
+      if (format === 'plain' && this.format === undefined && fields.has('value') && marksEncoded(name, source)) {
+        throw new InvalidArgumentError(`Line ${line} has the ignored field ${quote(name)}, which seems to say that the entry is encoded: ` +
+          `${DECODE}. To store it as it is, use --format plain (option format)`)
       }
     }
   }
@@ -238,11 +244,17 @@ function formatOf ({ line, fields }: ParsedObject, isInArray: boolean): EntryFor
     `decode them with --format ${format}, or store them as they are with --format plain (option format)`)
 }
 
-function ttlOf ({ line, fields }: ParsedObject): number | undefined {
+/** `unit` is for a ttl without one. The result has a unit if `importEntries` would refuse the number. */
+function ttlOf ({ line, fields }: ParsedObject, unit: ParseEntriesOptions['ttlUnit']): Duration | undefined {
   const source = fields.get('ttl') ?? 'null'
   if (source === 'null') return undefined
   try {
-    return checkTtl(stringOf(source, line) ?? source, `Line ${line} has a "ttl" that`)
+    const [given, what] = [stringOf(source, line) ?? source, `Line ${line} has a "ttl" that`]
+    const number = parseNumber(given)
+    const ms = checkTtl(unit === 's' && number !== undefined ? number * 1_000 : given, what)
+    const doubt = unit === undefined ? doubtAboutTtl(given) : undefined
+    if (doubt === undefined) return doubtAboutTtl(ms) === undefined ? ms : `${ms}ms`
+    throw new InvalidArgumentError(`${what} ${doubt}. Name the unit with --ttl-unit s or --ttl-unit ms (option ttlUnit). If the ttl is wrong`)
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error
     throw new InvalidArgumentError(`${error.message}: correct it, or leave out all ttls with --ignore-field ttl (option ignoreFields)`)

@@ -28,14 +28,10 @@ export function keepChanges (setting: keyof typeof KEPT, keep: KeepSetting<Durat
   throw new InvalidArgumentError(`${setting}.${zero} is 0: ${advice}`)
 }
 
-const MINUTE_MS = 60_000
-const DAY_IN_SECONDS = 86_400
-
-/** Warns of an age that was probably meant in seconds, as BullMQ counts it: less than a minute, or the seconds of whole days. */
-export function warnIfSeconds (setting: keyof typeof KEPT, age: Duration | undefined): void {
-  if (typeof age !== 'number' || (age >= MINUTE_MS && (age % DAY_IN_SECONDS !== 0 || age % MINUTE_MS === 0))) return
-  warnOnce('RAFTMESH_DURATION_UNIT', `The age ${age} of the setting ${setting} is in ms, so ${KEPT[setting][0]} are deleted after ` +
-    `${age / 1_000} s. Write '${age}s' if you mean seconds, or '${age}ms' to confirm it`)
+/** Returns the refusal of an age for which `doubtfulAge` returns `ms`. */
+export function ageError (setting: keyof typeof KEPT, ms: number): InvalidArgumentError {
+  return new InvalidArgumentError(`The age of the setting ${setting} is ${ms} without a unit. As ms, it would delete ${KEPT[setting][0]} ` +
+    `after ${ms / 1_000} s: write '${ms}s' for seconds, or '${ms}ms'`)
 }
 
 /**

@@ -11,7 +11,7 @@ import { InvalidArgumentError, MembershipError, QuotaExceededError } from '../..
 import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, viewBytes } from '../../base/arguments.js'
 import { checkConditions } from '../../base/conditions.js'
 import { checkList } from '../../base/list-limits.js'
-import { warnOnce } from '../../base/warn.js'
+import { doubtfulAge } from '../../base/values.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkName } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
@@ -23,7 +23,7 @@ import { checkVisibility } from './queue-item.js'
 import { Lookup } from './queue-lookup.js'
 import { endReports, reportByToken } from './queue-progress.js'
 import { runExpecting, sendFailure } from './queue-requests.js'
-import { keepChanges, runAck, toAckResult, toProgress, warnIfSeconds } from './queue-results.js'
+import { keepChanges, runAck, toAckResult, toProgress, ageError } from './queue-results.js'
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { inSteps } from '../shared/steps.js'
@@ -226,7 +226,7 @@ export class Queue {
     const bytes = viewBytes(value, 'The value')
     if (priority + delay > 0 || at !== undefined || hasTies(names)) {
       const { id, pendingId, key } = options
-      const item = { id, pendingId, key, priority, ...at === undefined ? { delay } : { at }, value: bytes }
+      const item = { id, pendingId, key, priority, ...at === undefined ? { delay } : { at: new Date(at) }, value: bytes }
       return this.pushMany([item], write).then(([pushed]) => pushed)
     }
     return this.#run('pushed', { type: 'queue-push', queue: this.name, ...names, value: bytes }, write)
@@ -384,6 +384,11 @@ export class Queue {
     const keep = checkKeep('keep', settings.keep)
     const dead = { maxExpiries: checkMaxExpiries(settings.maxExpiries), ...checkKeep('keepDead', settings.keepDead) }
     const [hasChanges, hasDead] = [changes, dead].map(all => Object.values(all).some(value => value !== undefined))
+    for (const setting of ['keep', 'keepDead'] as const) {
+      const ms = doubtfulAge(settings[setting]?.age)
+      // A program may declare the stored age at each start, or write back the result of `settings`.
+      if (ms !== undefined && ms !== (await this.settings({ signal: options?.signal }))[setting]?.age) throw ageError(setting, ms)
+    }
     // The newest commands first, so that a group which refuses one has changed nothing.
     if (hasDead) await this.#run('written', { type: 'queue-dead-rules', queue: this.name, ...dead }, options)
     if (keep !== undefined) await this.#run('written', { type: 'queue-keep', queue: this.name, ...keep }, options)
@@ -599,10 +604,7 @@ function checkChanges<Name extends string> (
 
 /** Checks the setting `keep` or `keepDead`, and returns the values of both its options. */
 function checkKeep (setting: 'keep' | 'keepDead', keep: KeepSetting<Duration> | null | undefined): Partial<StoredKeep> | undefined {
-  if (keep === undefined) return undefined
-  const changes = checkChanges(QUEUE_KEEP, keepChanges(setting, keep))
-  warnIfSeconds(setting, keep?.age)
-  return changes
+  return keep === undefined ? undefined : checkChanges(QUEUE_KEEP, keepChanges(setting, keep))
 }
 
 /** The stored value 0 stands for no setting, so it cannot mean "without limit" as it does for `maxAttempts`. */
@@ -614,13 +616,12 @@ function withoutZeros<T extends object> (numbers: T): Partial<T> {
   return Object.fromEntries(Object.entries(numbers).filter(([, value]) => value > 0)) as Partial<T>
 }
 
-/** Also reads a single sequence, and a collection such as a Set. Other values without a length are ignored with a warning. */
+/** Also reads a single sequence, and a collection such as a Set. */
 function toSequences (given: readonly number[]): readonly number[] {
   if (given.length !== undefined) return given
   const all = Symbol.iterator in Object(given) ? [...given] : [given as unknown as number]
   if (all.every(sequence => Number.isSafeInteger(sequence) && sequence >= 0)) return all
-  warnOnce('RAFTMESH_IGNORED_OPTION', `deadLetters.remove() ignores ${describe(given)}, and removes nothing: pass an array of sequences`)
-  return []
+  throw new InvalidArgumentError(`deadLetters.remove() takes an array of sequences, got ${describe(given)}`)
 }
 
 /** An empty list would mean all items of the lease. */

@@ -1,11 +1,10 @@
-import { warnOnce } from '../../base/warn.js'
+import { InvalidArgumentError } from '../../errors.js'
 
 /** Returns whether a number is a date from 2017 to 2039 in seconds since 1970, as other tools count. */
-export const isUnixSeconds = (value: unknown): boolean => typeof value === 'number' && value >= 1.5e9 && value < 2.2e9
+export const isUnixSeconds = (value: unknown): value is number => typeof value === 'number' && value >= 1.5e9 && value < 2.2e9
 
-/** Warns of a date that was probably meant in seconds. `what` begins the message. */
-export function warnIfUnixSeconds (date: unknown, what: string): void {
-  if (!isUnixSeconds(date)) return
-  warnOnce('RAFTMESH_DURATION_UNIT', `${what} is read as ms since 1970, so it has passed long ago. ` +
-    'If it is in seconds, multiply it by 1,000')
+/** Returns the refusal of an option `at` that {@link isUnixSeconds}. `owner`: whose option it is. */
+export function unixSecondsError (at: number, owner: string): InvalidArgumentError {
+  return new InvalidArgumentError(`at of ${owner} is ${at}, which looks like seconds since 1970. A number is in ms, so it would be due ` +
+    'at once: multiply it by 1,000, or pass a Date')
 }

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { openBackupStore, resolveKeep } from '../../../src/backup/store/index.js'
 import { rivalOn } from '../../../src/backup/store/rivalry.js'
 import { KeyRing } from '../../../src/crypto/index.js'
@@ -217,10 +217,9 @@ describe('retention', () => {
     expect(await indexes()).toEqual([3, 2])
   })
 
-  it('warns of an age that lacks its unit', () => {
-    using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    for (const age of [30, '30ms', 30 * DAY]) resolveKeep({ age })
-    expect(warning.mock.calls).toEqual([[expect.stringContaining("Write '30d'"), expect.objectContaining({ code: 'RAFTMESH_DURATION_UNIT' })]])
+  it('refuses an age that lacks its unit', () => {
+    for (const age of [30, '30', 2_592_000, 31_536_000]) expect(() => resolveKeep({ age })).toThrow(`'${age}s' for seconds`)
+    expect(['30ms', 1_800_000, 30 * DAY].map(age => resolveKeep({ age }).age)).toEqual([30, 1_800_000, 30 * DAY])
   })
 
   it('does not take a backup for old because the clock of its maker is behind', async () => {

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it } from 'vitest'
 import { World } from '../support/world.js'
 import type { JobOptions } from '../../../src/recipes/cron/types.js'
 import type { SimClient } from '../support/client.js'
@@ -45,8 +45,21 @@ it.each([[0, 0], [false, 0], [2, 2]])('retries: %s sets max to %i', async (given
   expect((await world.run(client.cron.update('j', { retries }))).retries).toEqual({ max, backoff: 2, maxBackoff: 3 })
 })
 
-it.each([true, -1, Infinity])('retries: %s is ignored with a warning', async given => {
-  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  expect((await world.run(client.cron.add({ name: 'j', ...required, retries: given as never }))).retries.max).toBe(5)
-  expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('ignores the option retries'), expect.anything())
+it.each([true, -1, Infinity])('retries: %s is refused', async given => {
+  await expect(world.run(client.cron.add({ name: 'j', ...required, retries: given as never }))).rejects.toThrow('retries must be an object')
+})
+
+it('the schedule cannot be removed', async () => {
+  await world.run(client.cron.add({ name: 'j', ...required }))
+  await expect(world.run(client.cron.update('j', { schedule: null as never }))).rejects.toThrow('cannot be removed')
+})
+
+it('a time in seconds is refused, unless the job has it already', async () => {
+  const job = { name: 'j', ...required, schedule: { at: 1_800_000_000 } }
+  await expect(world.run(client.cron.add(job))).rejects.toThrow('looks like seconds')
+  await world.run(client.cron.add({ name: 'j', ...required }))
+  await expect(world.run(client.cron.update('j', { schedule: job.schedule }))).rejects.toThrow('looks like seconds')
+  await world.run(client.cron.update('j', { schedule: { at: new Date(job.schedule.at) } }))
+  await world.run(client.cron.add(job, { ifExists: 'replace' }))
+  await world.run(client.cron.update('j', { history: 3 }))
 })

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream'
 import { expect, it, vi } from 'vitest'
 import { TooLargeError } from '../../../src/errors.js'
 import { importEntries } from '../../../src/recipes/import/import-entries.js'
@@ -17,17 +18,25 @@ it('writes entries in batches of limited size, in order', async () => {
   expect(progress).toEqual([500, 1_000, 1_100, 1_101, 1_102])
 })
 
-it('takes -1 and null as no ttl, warns of a short one, and can ignore the field', async () => {
-  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+it('takes -1 and null as no ttl, refuses a short one without a unit, and can ignore the field', async () => {
   const written: unknown[] = []
   const target = { batch: async (operations: Array<{ ttl?: number }>) => written.push(operations.map(({ ttl }) => ttl)) } as unknown as Pick<KeyValue, 'batch'>
   const entries = async function * (): AsyncGenerator<{ key: string, value: string, ttl: number | null }> {
     for (const ttl of [-1, null, 300, 60_000]) yield { key: String(ttl), value: 'x', ttl }
   }
   await importEntries(target, entries(), { ignoreTtl: true })
-  await importEntries(target, entries())
-  expect(written).toEqual([[undefined, undefined, undefined, undefined], [undefined, undefined, 300, 60_000]])
-  expect(warning.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/^2 imported keys expire, the first after 300 ms.*ignoreTtl/)])
+  await expect(importEntries(target, entries())).rejects.toThrow(/entry 3: its ttl has no unit.*'300s' or '300ms'/)
+  await importEntries(target, Readable.from([{ key: 'a', value: 'x', ttl: '300ms' }, { key: 'b', value: 'x', ttl: 60_000 }]))
+  expect(written).toEqual([[undefined, undefined, undefined, undefined], [300, 60_000]])
+})
+
+it('takes the ttls of rows as ms, and refuses a row with a lease', async () => {
+  const batch = vi.fn(async () => ({ revision: 1 }))
+  const row = { key: 'a', value: 'x', modRevision: 2, lease: 0 }
+  expect(await importEntries({ batch }, Readable.from([{ ...row, ttl: 300 }, { ...row, ttl: 1_798_740_000 }]))).toBe(2)
+  await expect(importEntries({ batch }, Readable.from([{ ...row, lease: 9 }]))).rejects.toThrow('has a lease')
+  await expect(importEntries({ batch }, Readable.from([row]), { ignoreTTL: true } as never)).rejects.toThrow('Unknown option')
+  expect(batch).toHaveBeenCalledOnce()
 })
 
 it.each([['ignoreTtl', 'false'], ['onTtls', true]])('refuses %s: %j before it writes', async (option, value) => {

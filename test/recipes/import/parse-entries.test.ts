@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../../src/errors.js'
 import { parseEntries } from '../../../src/recipes/import/parse-entries.js'
 import type { ImportedEntry } from '../../../src/recipes/import/import-entries.js'
@@ -147,8 +147,7 @@ it('reads ttls as ms or as durations, unless they are ignored', async () => {
   expect(await ttls({ ignoreFields: ['ttl'] })).toEqual(Array(5).fill(undefined))
 })
 
-it('reads the rows and the pages of GET /v1/kv, and warns of a lease', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+it('reads the rows and the pages of GET /v1/kv, and refuses a lease', async () => {
   const facts = { createRevision: 2, modRevision: 3, version: 2, lease: 0 }
   const rows = [{ key: 'a', value: '1', ...facts }, { keyBase64: 'Yg==', valueBase64: 'Mg==', ...facts }]
   const expected: Pairs = [['a', '1'], ['b', '2']]
@@ -157,9 +156,20 @@ it('reads the rows and the pages of GET /v1/kv, and warns of a lease', async () 
     await expectEntries(file, expected)
   }
   await expectEntries(JSON.stringify(pages[0]), [['a', '1']], { ignoreFields: ['next'] })
-  expect(warn).not.toHaveBeenCalled()
-  await expectEntries(linesOf(rows.map(row => ({ ...row, lease: 9 }))), expected)
-  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('had a lease'), expect.objectContaining({ code: 'RAFTMESH_LEASE_DROPPED' }))
+  const leased = linesOf(rows.map(row => ({ ...row, lease: 9 })))
+  await expectRefusal(leased, '--ignore-field lease')
+  await expectEntries(leased, expected, { ignoreFields: ['lease'] })
+})
+
+it.each([300, '300', 1_798_740_000, 1_798_740_000_000])('needs the unit of the ttl %j, except in a row', async ttl => {
+  const entry = { key: 'a', value: '1', ttl }
+  const ttlOf = async (given: object, options?: ParseEntriesOptions): Promise<unknown> => {
+    return (await collect(parseEntries(Readable.from([linesOf([given])]), options)))[0].ttl
+  }
+  await expectRefusal(linesOf([entry]), '--ttl-unit')
+  expect([await ttlOf(entry, { ttlUnit: 'ms' }), await ttlOf({ ...entry, modRevision: 2 }), await ttlOf({ ...entry, ttl: `${ttl}ms` })])
+    .toEqual(Array(3).fill(`${ttl}ms`))
+  expect(await ttlOf({ ...entry, ttl: 300 }, { ttlUnit: 's' })).toBe(300_000)
 })
 
 it('is a step of a pipeline, and ends with its signal', async () => {
@@ -200,21 +210,17 @@ describe('advice', () => {
 
   it.each([{ owner: 'ann' }, { type: 'user' }, { format: 'a4' }, { currency: 'EUR' }, { hexColor: 'ff0000' }, { reference: 7 }, { meta: { by: 'a' } }])(
     'leaves out the harmless field %j', async fields => {
-      using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
       const [name] = Object.keys(fields)
       expect(await refusalOf(rowWith(fields))).toMatch(new RegExp(`leave it out with --ignore-field ${name} \\(option ignoreFields\\)$`))
       await expectEntries(rowWith(fields), [['a', base64('one')]], { ignoreFields: [name] })
-      expect(warn).not.toHaveBeenCalled()
     })
 
-  it('warns once if an ignored field says that an entry is encoded', async () => {
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  it('needs the format if an ignored field says that an entry is encoded', async () => {
     await parseInPieces(rowWith({ kind: 'text', base64: false }), Infinity, { ignoreFields: ['kind', 'base64'] })
     await parseInPieces(linesOf([{ key: 'a', valueBase64: 'Mg==', base64: true }]), Infinity, { ignoreFields: ['base64'] })
     await parseInPieces(rowWith({ base64: true }), Infinity, { format: 'consul', ignoreFields: ['base64'] })
-    expect(warn).not.toHaveBeenCalled()
-    await expectEntries(rowWith({ kind: 'base64' }), [['a', base64('one')]], { ignoreFields: ['kind'] })
-    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('"kind" seems to say'), expect.objectContaining({ code: 'RAFTMESH_BASE64' }))
+    await expectRefusal(rowWith({ kind: 'base64' }), '"kind", which seems to say', { ignoreFields: ['kind'] })
+    await expectEntries(rowWith({ kind: 'base64' }), [['a', base64('one')]], { ignoreFields: ['kind'], format: 'plain' })
   })
 
   it.each([

@@ -41,10 +41,14 @@ describe('the setting keep', () => {
     expect([await world.run(q.settings()), await world.run(q.counts())].map(Object.keys).flat()).not.toEqual(expect.arrayContaining([expect.stringMatching(/keep|done/)]))
   })
 
-  it('warns of an age that looks like seconds', async () => {
-    const warned = warnings()
-    for (const age of [3_600, 604_800, 60_000, 86_400_000, '3601ms'] as const) await world.run(q.configure({ keep: { age } }))
-    expect(warned).toEqual([expect.stringMatching(/deleted after 3.6 s. Write '3600s'/), expect.stringContaining('604800')])
+  it.each([3_600, '3600', 604_800])('refuses the age %j, which looks like seconds, unless it is stored already', async age => {
+    const before = await world.run(q.settings())
+    for (const changes of [{ keep: { age }, keepDead: { count: 1 } }, { keepDead: { age }, maxAttempts: 1 }]) {
+      await expect(world.run(q.configure(changes))).rejects.toThrow(`write '${age}s' for seconds`)
+    }
+    expect(await world.run(q.settings())).toEqual(before)
+    for (const meant of [60_000, 86_400_000, `${age}ms`, age]) await world.run(q.configure({ keep: { age: meant } }))
+    await world.run(q.configure(await world.run(q.settings())))
   })
 
   it.each([5, {}, { count: 0 }, { count: -1 }, { count: 1_000_001 }, { age: 'soon' }, { size: 1 }])('refuses %j', async keep => {

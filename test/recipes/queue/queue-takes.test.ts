@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { MembershipError, UnknownOutcomeError } from '../../../src/errors.js'
 import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
 import { OLD_WAY_MS } from '../../../src/recipes/shared/newer-command.js'
@@ -126,12 +126,16 @@ it('an expired attempt names the worker that held the item', async () => {
   expect(await world.run(q.list('ready'))).toMatchObject([item, item])
 })
 
-it('deadLetters.remove takes one sequence or a Set, and warns of what it ignores', async () => {
+it('deadLetters.remove takes one sequence or a Set, and refuses other values', async () => {
   await push(4)
   for (const item of await world.run(q.pop({ limit: 4 }))) await world.run(item.fail('no', { final: true }))
-  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   const counts: number[] = []
-  for (const given of [1, new Set([2, 3]), { sequence: 4 }]) counts.push(await world.run(q.deadLetters.remove(given as never)))
-  expect(counts).toEqual([1, 2, 0])
-  expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('pass an array of sequences'), expect.anything())
+  for (const given of [1, new Set([2, 3])]) counts.push(await world.run(q.deadLetters.remove(given as never)))
+  expect(counts).toEqual([1, 2])
+  await expect(world.run(q.deadLetters.remove({ sequence: 4 } as never))).rejects.toThrow('takes an array of sequences')
+})
+
+it('push refuses a time in seconds, but not the same Date', async () => {
+  await expect(world.run(q.push('x', { at: 1_800_000_000 }))).rejects.toThrow('looks like seconds')
+  expect(await world.run(q.push('x', { at: new Date(1_800_000_000) }))).toMatchObject({ sequence: 1 })
 })
