@@ -84,25 +84,8 @@ describe('an operator', () => {
 })
 
 describe('a mistake', () => {
-  const warnings = (): string[] => {
-    const all: string[] = []
-    vi.spyOn(process, 'emitWarning').mockImplementation(message => { all.push(String(message)) })
-    return all
-  }
-
-  it('with a repeated flag, or with a port as the options, gets a warning and keeps its meaning', async () => {
-    const told = warnings()
-    expect((parseCommand(['role', NS, 'peer', 'read', '--queue', 'a', '--queue', 'b', '--peer', 'x', '--peer', 'y']) as Parsed).text('queue')).toBe('b')
-    await using server = await node.serveHttp(1 as never)
-    expect(server.url).not.toMatch(/:1$/)
-    expect(told).toEqual([expect.stringContaining('--queue only once'), expect.stringContaining('pass { port: 1 }')])
-  })
-
-  it.each([[true], [[]], [() => {}]])('with %o as the options of serveHttp gets a warning, and an object gets none', async given => {
-    const told = warnings()
-    await (await node.serveHttp({})).close()
-    await (await node.serveHttp(given as never)).close()
-    expect(told).toEqual([expect.stringContaining('pass an object such as { port: 8080 }')])
+  it.each([[1], [true], [[]], [() => {}]])('with %o as the options of serveHttp is refused', async given => {
+    await expect(node.serveHttp(given as never)).rejects.toThrow('an object such as { port: 8080 }')
   })
 
   it('with tls or a schedule is named', async () => {

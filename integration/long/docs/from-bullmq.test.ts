@@ -324,8 +324,9 @@ describe('results and history', () => {
     expect(await queue.getCompletedCount()).toBe(2)
   })
 
-  onOurs('measures the age in milliseconds', async ({ queue, take }) => {
-    await queue.configure({ keep: { age: 1_000 } })
+  onOurs('needs the unit of a short age', async ({ queue, take }) => {
+    await expect(queue.configure({ keep: { age: 1_000 } })).rejects.toThrow('without a unit')
+    await queue.configure({ keep: { age: '1s' } })
     await queue.push('job')
     await (await take()).ack()
     await expect.poll(async () => await queue.finished.list(), PATIENT).toEqual([])

@@ -127,7 +127,11 @@ function keepEndpoints (setting: 'keep' | 'keepDead', route: string, summaries: 
       ...shared,
       method: 'POST',
       summary: summaries.set,
-      body: z.strictObject({ count: z.int().min(1).optional(), age: z.union([z.int(), z.string()]).optional().describe('Such as 7d, or in ms') }),
+      body: z.strictObject({
+        count: z.int().min(1).optional(),
+        // Not converted, because the queue must see whether it has a unit.
+        age: z.union([z.int(), z.string()]).optional().describe('In ms, or such as 7d')
+      }),
       needsBody: true,
       handle: async call => {
         const { body: { count, age }, signal } = call

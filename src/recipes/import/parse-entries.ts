@@ -254,7 +254,8 @@ function ttlOf ({ line, fields }: ParsedObject, unit: ParseEntriesOptions['ttlUn
     const ms = checkTtl(unit === 's' && number !== undefined ? number * 1_000 : given, what)
     const doubt = unit === undefined ? doubtAboutTtl(given) : undefined
     if (doubt === undefined) return doubtAboutTtl(ms) === undefined ? ms : `${ms}ms`
-    throw new InvalidArgumentError(`${what} ${doubt}. Name the unit with --ttl-unit s or --ttl-unit ms (option ttlUnit). If the ttl is wrong`)
+    throw new InvalidArgumentError(`${what} ${doubt}. Name the unit with --ttl-unit s or --ttl-unit ms (option ttlUnit). ` +
+      'If the ttl is wrong')
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error
     throw new InvalidArgumentError(`${error.message}: correct it, or leave out all ttls with --ignore-field ttl (option ignoreFields)`)
