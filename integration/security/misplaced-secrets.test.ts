@@ -199,7 +199,7 @@ describe('a secret in the wrong place of the command line', () => {
     const names = ['a', 'b'].map(text => text + hash('sha256', text, 'base64url'))
     for (const name of names) await run(['queue', 'push', NS, name, 'item', '--data=listing'])
     await run(['queue', 'ls', NS, '--limit=1', '--data=listing'])
-    expect(said.join()).toContain(`--after="${names[0]}"`)
+    expect(said.join()).toContain(`--after=${names[0]}`)
   })
 
   it('is not suspected in the addresses and namespaces of JSON, but in its other fields', async () => {

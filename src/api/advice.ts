@@ -1,8 +1,10 @@
+import { shell } from '../base/shell.js'
+
 /** Where a message is shown to somebody who writes no program. */
 export type Audience = 'cli' | 'http'
 
 /** A phrase for programs, and what replaces it. `$1` is the first group. Without `http`, the command line's text is shown there, too. */
-type Rewording = readonly [phrase: RegExp, cli: string, http?: string]
+type Rewording = readonly [phrase: RegExp, cli: string | typeof scopeFlag, http?: string]
 
 const OPERATOR = 'ask the operator of this node to'
 
@@ -55,8 +57,8 @@ export const REWORDINGS: readonly Rewording[] = [
   [/In its directory (\S+), a member must call cluster\.setRole\('([^']*)', '(\w+)'\)/g,
     'An administrator must run "raftmesh role $1 $2 $3"'],
   [/with \{ prefix \} for some keys only/g, 'with --prefix for some keys only'],
-  [/(?<=allows this is |allow this are | and |rule for )\{ (prefix|queue|lock|log|config): ("(?:[^"\\]|\\["\\])*") \}/g,
-    '--$1 $2', '{ "$1": $2 }'],
+  [/(?<=allows this is |allow this are | and |rule for )\{ (prefix|queue|lock|log|config): ("(?:[^"\\\p{Cc}]|\\["\\])*") \}/gu,
+    scopeFlag, '{ "$1": $2 }'],
   [/(?<=allows this is |allow this are | and |rule for )\{ cron: true \}/g, '--cron', '{ "cron": true }'],
   [/members\(\) lists those that are/g, '"raftmesh members" lists those that are', 'GET /v1/members lists those that are'],
   [/see "member ls" or members\(\)/g, 'see "raftmesh members"', 'see GET /v1/members'],
@@ -98,7 +100,15 @@ export const REWORDINGS: readonly Rewording[] = [
   [/is closed on this node: join it again/g, 'is closed on this node: try again when it has started, or use another node']
 ]
 
+/** Returns the flag for a scope. `json` is its name. */
+function scopeFlag (_scope: string, kind: string, json: string): string {
+  return shell`--${kind} ${JSON.parse(json) as string}`
+}
+
 /** Replaces the options and calls that a message recommends by the flags, commands or routes that its reader has. */
 export function fitAdvice (message: string, audience: Audience): string {
-  return REWORDINGS.reduce((text, [phrase, cli, http = cli]) => text.replace(phrase, audience === 'cli' ? cli : http), message)
+  return REWORDINGS.reduce((text, [phrase, cli, http = cli]) => {
+    const wording = audience === 'cli' ? cli : http
+    return typeof wording === 'string' ? text.replace(phrase, wording) : text.replace(phrase, wording)
+  }, message)
 }

@@ -1,5 +1,6 @@
 import { access, constants, realpath, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import { shell } from './shell.js'
 
 const OTHERS = 0o077
 const GROUP_READ = 0o040
@@ -14,7 +15,7 @@ export async function openToOthers (path: string): Promise<string | undefined> {
   if (process.platform === 'win32') return undefined
   const mode = (await stat(path)).mode & 0o777
   if ((mode & OTHERS) === 0 || ((mode & OTHERS) === GROUP_READ && isCredential(path))) return undefined
-  return `${path} is open to other users of this machine (mode ${mode.toString(8)}): run chmod -R go-rwx '${path}'`
+  return `${path} is open to other users of this machine (mode ${mode.toString(8)}): ` + shell`run chmod -R go-rwx ${path}`
 }
 
 /** Returns whether every user of this machine can read a file that this process may write, and so could protect. */

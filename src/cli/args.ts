@@ -102,6 +102,9 @@ export function parseCommand (
   const spec: CommandSpec = commands[name]
   const [own, behind] = spec.rest === undefined ? [rest, []] : splitAt(rest, '--')
   const { values: given, positionals } = parse(name, spec, own)
+  // Arguments that begin with a dash stand between two marks: `lock NS -- -name -- CMD`.
+  const missing = spec.positionals.length - positionals.length
+  if (missing > 0 && behind[missing] === '--' && behind[0].startsWith('-')) positionals.push(...behind.splice(0, missing + 1).slice(0, -1))
   const values = { ...fromEnvironment(name, spec, given, env), ...given }
   if (values.help === true) return { help: name }
   const sourceOf = (option: string): string => (given[option] === undefined ? spec.options[option]?.env : undefined) ?? `--${option}`

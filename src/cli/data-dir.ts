@@ -1,6 +1,7 @@
 import { lstat, stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
 import { dataPath, DEFAULT_DATA_NAME } from '../storage/directory/data-path.js'
+import { shell } from '../base/shell.js'
 import type { Parsed } from './command.js'
 
 const DEFAULT_DATA_DIR = `./${DEFAULT_DATA_NAME}`
@@ -30,6 +31,6 @@ export async function checkOwner (path: string): Promise<void> {
     const owner = (await look(path).catch(() => undefined))?.uid
     if (owner === undefined || user === undefined || owner === user) continue
     throw new InvalidArgumentError(`${path} in this directory belongs to another user (uid ${owner}): ` +
-      `name the directory that you mean with --data ${path}, or a running node with --peer <multiaddr>`)
+      shell`name the directory that you mean with --data ${path}, or a running node with --peer <multiaddr>`)
   }
 }

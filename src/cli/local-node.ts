@@ -4,6 +4,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
 import { Deadlines, LinkedSignal, timeLimit } from '../base/async/signals.js'
+import { shell } from '../base/shell.js'
 import { ClosedError, InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { controlPath } from '../node/service/control-address.js'
 import { storeDirectory } from '../storage/directory/store-directory.js'
@@ -149,7 +150,7 @@ function connectError (dataDir: string, error: NodeJS.ErrnoException): Error {
   if (error instanceof InvalidArgumentError) return error
   const instead = 'or name a running one with --peer ADDRESS'
   if (error.code === 'ENOENT' || error.code === 'ECONNREFUSED') {
-    return new NotRunningError(`No node runs on ${dataDir}: start one with raftmesh start --data ${dataDir}, ${instead}`)
+    return new NotRunningError(`No node runs on ${dataDir}: start one with ${shell`raftmesh start --data ${dataDir}`}, ${instead}`)
   }
   return new UnavailableError(`Cannot reach the node on ${dataDir}: run this as the user who owns that directory, ${instead}`, {
     cause: error

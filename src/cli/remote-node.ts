@@ -1,6 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
+import { shell } from '../base/shell.js'
 import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { startNode } from '../create-node.js'
 import { endsAtRelay, isCircuit, namedPeer, peerOfAddress } from '../net/peers/addresses.js'
@@ -45,7 +46,8 @@ export class RemoteNode implements ReachedNode {
     const addresses = checkEachAddress(parsed.list('peer'), '--peer')
     const incomplete = addresses.find(endsAtRelay)
     if (incomplete !== undefined) {
-      throw new InvalidArgumentError(`--peer ${incomplete.toString()} names only a relay: add /p2p/ and the peer id of the node behind it`)
+      throw new InvalidArgumentError(
+        shell`--peer ${incomplete.toString()} names only a relay: add /p2p/ and the peer id of the node behind it`)
     }
     const operatorToken = await readToken(parsed)
     // Without a data directory and listening addresses, this node leaves no traces.
@@ -118,7 +120,7 @@ export class RemoteNode implements ReachedNode {
     const protocols = await this.#protocols(init.signal)
     const others = hostedNamespaces(protocols)
     const advice = protocols.includes(HOP_PROTOCOL)
-      ? `. It is a relay: reach a member behind it with --peer ${String(this.peers[0])}/p2p-circuit/p2p/<peer id of the member>`
+      ? shell`. It is a relay: reach a member behind it with --peer ${String(this.peers[0])}/p2p-circuit/p2p/<peer id of the member>`
       : ''
     const node = `The node ${this.peerId.toString()}`
     const finding = protocols.includes(TRANSPORT_PROTOCOL)

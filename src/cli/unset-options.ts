@@ -1,3 +1,4 @@
+import { shell } from '../base/shell.js'
 import { describe } from '../base/arguments.js'
 import { UsageError } from './usage-error.js'
 import type { Parsed } from './command.js'
@@ -9,7 +10,7 @@ export function unsetOptions (parsed: Pick<Parsed, 'command' | 'list' | 'text'>,
     if (!removable.includes(flag)) {
       throw new UsageError(`--unset must be one of ${removable.join(', ')}, got ${describe(flag)}`, parsed.command)
     }
-    if (parsed.text(flag) !== undefined) throw new UsageError(`Give either --${flag} or --unset ${flag}, not both`, parsed.command)
+    if (parsed.text(flag) !== undefined) throw new UsageError(shell`Give either --${flag} or --unset ${flag}, not both`, parsed.command)
   }
   return flags
 }

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { hex } from '../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../base/command-set.js'
+import { shell } from '../base/shell.js'
 import { ConflictError, StoreCorruptError } from '../errors.js'
 import { policyOf } from '../access/policy-edits.js'
 import { storedAddresses } from '../net/peers/address-book.js'
@@ -129,7 +130,7 @@ async function checkLost (
   if (await readRecoveryMark(group.storage) !== undefined) {
     throw new ConflictError(`${namespace} was recovered on this node already, and has not served since: start the node. If it refuses, ` +
       "the old group has worked again and has newer data. Recover one of that group's nodes. To insist on the recovered group instead, " +
-      `start this node once with --cluster ${clusterId}, or with the option clusterId`)
+      shell`start this node once with --cluster ${clusterId}, or with the option clusterId`)
   }
   const self = await identityOf(store)
   const { configuration = makeConfiguration([]) } = group.initial.configurations.at(-1) ?? {}

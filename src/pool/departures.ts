@@ -1,6 +1,7 @@
 import { MembershipError, UnavailableError } from '../errors.js'
 import { timeLimit } from '../base/async/signals.js'
 import { logInfo } from '../base/log.js'
+import { shell } from '../base/shell.js'
 import { assignmentsOf, NODES } from './directory.js'
 import { progressOf, readShare, whyIndispensable } from './drain-progress.js'
 import { loop } from './loop.js'
@@ -146,7 +147,7 @@ export class Departures {
     }
     await waitUntil(clock, look, { timeoutMs, signal, failure: `Node ${peer} is not drained` }).catch((error: unknown) => {
       if (!(error instanceof UnavailableError)) throw error
-      throw new MembershipError(`Keep the disk until "raftmesh pool drain ${directory.pool} ${peer}" has ended. ${error.message}`)
+      throw new MembershipError(shell`Keep the disk until "raftmesh pool drain ${directory.pool} ${peer}" has ended. ` + error.message)
     })
     return hasLeft
   }

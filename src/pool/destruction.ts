@@ -1,5 +1,6 @@
 import { isError, MembershipError } from '../errors.js'
 import { nameIn, PLACEMENTS, SETTINGS } from './directory.js'
+import { shell } from '../base/shell.js'
 import type { Placement, Settings } from './directory.js'
 import type { KeyValue, Row } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -19,7 +20,7 @@ export async function checkNoPoolNames (kv: KeyValue, options: AbortOptions & { 
     if (state === 'deleted' || !Array.isArray(nodes)) continue
     const pool = kv.namespace
     throw new MembershipError(`${pool} was not destroyed: it is the directory of a pool that still has namespaces, such as ` +
-      `"${nameIn(row.key, PLACEMENTS)}". Delete them first: "raftmesh pool ls ${pool}" lists them`)
+      `"${nameIn(row.key, PLACEMENTS)}". Delete them first: ` + shell`"raftmesh pool ls ${pool}" lists them`)
   }
 }
 

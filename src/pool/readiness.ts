@@ -1,5 +1,6 @@
 import { NamespaceDeletedError, RaftMeshError } from '../errors.js'
 import { pause } from '../base/async/signals.js'
+import { shell } from '../base/shell.js'
 import { GROUP_READINESS } from '../api/options.js'
 import { majority } from '../raft/quorum.js'
 import { stepOf } from './adoption-alarms.js'
@@ -119,7 +120,7 @@ export class PoolReadiness {
       .sort((a, b) => Number(holders.has(b.peer)) - Number(holders.has(a.peer)))
     // By peer id, because a replacement often has the name of the old node.
     const advice = awaited.slice(0, NAMED).map(({ peer, name = peer }) => `The pool waits ${Math.round(repairMs / 1_000)} s for node ` +
-      `${name}. If its disk does not return, run "raftmesh pool drain ${pool} ${peer}" to make its copies again now`)
+      `${name}. ` + shell`If its disk does not return, run "raftmesh pool drain ${pool} ${peer}" to make its copies again now`)
     if (takers < replicas) advice.push(`Only ${takers} of the ${replicas} nodes that the pool needs are up and take copies: start another`)
     return advice.length > 0 ? advice : ['"raftmesh pool status" shows the repairs and alarms']
   }

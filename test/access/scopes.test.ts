@@ -12,12 +12,12 @@ import type { RoleOptions } from '../../src/api/api.js'
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 it.each<[RoleOptions, string, string, string]>([
-  [{ queue: 'mail' }, '\0queue/mail/\0', '{ queue: "mail" }', '--queue "mail"'],
-  [{ lock: 'a' }, '\0lock/a\0', '{ lock: "a" }', '--lock "a"'],
-  [{ log: 'a' }, '\0log/a\0', '{ log: "a" }', '--log "a"'],
-  [{ config: 'a' }, '\0config/a\0', '{ config: "a" }', '--config "a"'],
+  [{ queue: 'mail' }, '\0queue/mail/\0', '{ queue: "mail" }', '--queue mail'],
+  [{ lock: 'a' }, '\0lock/a\0', '{ lock: "a" }', '--lock a'],
+  [{ log: 'a' }, '\0log/a\0', '{ log: "a" }', '--log a'],
+  [{ config: 'a' }, '\0config/a\0', '{ config: "a" }', '--config a'],
   [{ cron: true }, '\0cron/', '{ cron: true }', '--cron'],
-  [{ prefix: 'jobs/' }, 'jobs/', '{ prefix: "jobs/" }', '--prefix "jobs/"']
+  [{ prefix: 'jobs/' }, 'jobs/', '{ prefix: "jobs/" }', '--prefix jobs/']
 ])('the scope %j is stored as a prefix, and named for its keys', (scope, prefix, shown, flag) => {
   expect([...roleEdit('*', 'write', scope).prefix]).toEqual([...bytes(prefix)])
   const advice = scopeAdvice([toSpan({ prefix: bytes(prefix) })])
@@ -69,7 +69,7 @@ it('the refusal of a range names the longer rule that refuses it, and no scope t
   expect(list({ 'a/': 'read', 'a/secret/': 'none' })).toThrow(`some keys only. ${rule}`)
   expect(list({ 'a/secret/': 'none' })).toThrow(`allows this is { prefix: "a/" }. ${rule}`)
   expect(list({ 'a/': 'none', 'b/secret/': 'none' })).toThrow(/allows this is \{ prefix: "a\/" \}$/)
-  expect(fitAdvice(rule, 'cli')).toContain('for --prefix "a/secret/" refuses')
+  expect(fitAdvice(rule, 'cli')).toContain('for --prefix a/secret/ refuses')
 })
 
 it('only a request without keys is told that any scope allows it', () => {

@@ -18,7 +18,7 @@ const filesIn = (folder: string): string[] => readdirSync(new URL(folder, root),
 function textsOf (path: string): string[] {
   const code = read(path).replace(/^\s*(\/\/|\/?\*).*$/mg, '').replace(/\$\{[^{}]*\}/g, 'X')
   const literal = /'(?:[^'\\\n]|\\.)*'|`[^`\n]*`|"[^"\n]*"/g
-  return (code.match(new RegExp(`(?:${literal.source})(?:\\s*\\+\\s*(?:${literal.source}))*`, 'g')) ?? [])
+  return (code.match(new RegExp(`(?:${literal.source})(?:\\s*\\+\\s*(?:shell)?(?:${literal.source}))*`, 'g')) ?? [])
     .map(sum => (sum.match(literal) ?? []).map(part => part.slice(1, -1).replaceAll("\\'", "'")).join('')).filter(text => text.includes(' '))
 }
 
@@ -108,7 +108,7 @@ describe('advice', () => {
     const reference = read('docs/reference/command-line.md')
     const commands = filesIn('src/cli/').map(read).join('\n')
     const isFlag = (name: string): boolean => new RegExp(`\\b${name.slice(2)}'?: \\{`).test(commands)
-    const named = REWORDINGS.flatMap(([, cli]) => cli.match(/--[a-z-]+|(?<="raftmesh )[a-z]+( [a-z]+)?/g) ?? [])
+    const named = REWORDINGS.flatMap(([, cli]) => String(cli).match(/--[a-z-]+|(?<="raftmesh )[a-z]+( [a-z]+)?/g) ?? [])
     expect(named.filter(name => !reference.includes(name) && !isFlag(name))).toEqual([])
   })
 

@@ -72,7 +72,7 @@ describe('--key-file', () => {
     await chmod(file('open'), 0o640)
     const error = await ringOf('open').catch((error: unknown) => error as Error)
     expect(error).toBeInstanceOf(EncryptionKeyError)
-    expect((error as Error).message).toContain(`chmod -R go-rwx '${file('open')}'`)
+    expect((error as Error).message).toContain(`chmod -R go-rwx ${file('open')}`)
     await chmod(file('open'), 0o600)
     expect(await ringOf('open')).toBeInstanceOf(KeyRing)
   })

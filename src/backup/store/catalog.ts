@@ -3,6 +3,7 @@ import { parsePath } from './layout.js'
 import { manualMarkerOf } from './markers.js'
 import { historyOf } from './rivalry.js'
 import { isLiving, judge } from './standing.js'
+import { shell } from '../../base/shell.js'
 import type { StoredBackup } from './layout.js'
 import type { BackupStanding, GroupFiles, JudgedGroup } from './standing.js'
 import type { TargetFile } from './target.js'
@@ -83,6 +84,6 @@ export function withEarlierBackup (error: unknown, where: string, backup: Stored
   const older = own.at(own.findIndex(({ path }) => path === backup.path) + 1)
   const advice = older === undefined
     ? ''
-    : `. To restore the backup before it, of ${older.createdAt}, pass --backup ${nameOf(older)} (option backup)`
+    : `. To restore the backup before it, of ${older.createdAt}, ` + shell`pass --backup ${nameOf(older)} (option backup)`
   return new BackupError(`Cannot restore ${where}. ${error.message}${advice}`, { cause: error })
 }

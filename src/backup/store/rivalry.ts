@@ -2,6 +2,7 @@
 import { ORIGIN } from './markers.js'
 import { hasClaim, isFinal, isLiving } from './standing.js'
 import { groupIn } from './event-markers.js'
+import { shell } from '../../base/shell.js'
 import type { JudgedClaim, JudgedGroup } from './standing.js'
 
 /** Number of digits of a cluster id that people see. */
@@ -51,10 +52,9 @@ export interface RivalryTarget {
 export function rivalryOf (groups: readonly JudgedGroup[], clusterId: string, target: RivalryTarget): string | undefined {
   const own = groupIn(groups, clusterId)
   if (own.standing === undefined || own.standing === 'current') return undefined
-  const { namespace, isInPool } = target
+  const { namespace, isInPool, from } = target
   const [pool, name] = [namespace.slice(0, namespace.lastIndexOf('/')), namespace.slice(namespace.lastIndexOf('/') + 1)]
-  const from = `--from ${/^[\w/:.@-]+$/.test(target.from) ? target.from : `'${target.from}'`}`
-  const choose = `"raftmesh backup choose ${from} --namespace ${namespace} --cluster ${short(own)}"`
+  const choose = shell`"raftmesh backup choose --from ${from} --namespace ${namespace} --cluster ${short(own)}"`
   if (hasClaim(own, 'dismissed', 'holds')) {
     return `A restore of ${namespace} passes over this group, because an operator has chosen another one. ` +
       `Give this group its own place for backups. If it is the right one, run ${choose}`
@@ -62,17 +62,18 @@ export function rivalryOf (groups: readonly JudgedGroup[], clusterId: string, ta
   const others = groups.filter(group => group !== own && isLiving(group))
   const hasPast = own.markers.has(ORIGIN) || own.claims.some(({ kind, index }) => kind !== 'replaced' || index !== undefined)
   if (!hasPast && others.length > 0) {
-    const source = `${from} --cluster ${others.length === 1 ? short(others[0]) : 'ID'}`
+    const id = others.length === 1 ? short(others[0]) : 'ID'
     const restore = isInPool
-      ? `run "raftmesh pool restore ${pool} --name ${name} ${source} --replace"`
-      : `stop its nodes, run "raftmesh restore ${source} --namespace ${namespace} --data NEW_DIR", and start them on new directories`
+      ? shell`run "raftmesh pool restore ${pool} --name ${name} --from ${from} --cluster ${id} --replace"`
+      : shell`stop its nodes, run "raftmesh restore --from ${from} --cluster ${id} --namespace ${namespace} --data NEW_DIR", ` +
+        'and start them on new directories'
     return `${namespace} has backups of another group, up to ${others[0].backups[0].createdAt}, and this group was not restored from ` +
       `them. If it has started empty after a loss, ${restore}. If it is the right one, run ${choose}`
   }
   const cause = others.length === 0
     ? 'it is marked as deleted among the backups, although this group works'
     : `cluster ${others.slice(0, 3).map(short).join(', ')} has backups of it too`
-  const forAll = isInPool && rivalOn('original', groups) === own ? `, or the same with "--pool ${pool} --original" for all names` : ''
+  const forAll = isInPool && rivalOn('original', groups) === own ? shell`, or the same with "--pool ${pool} --original" for all names` : ''
   return `A restore of ${namespace} cannot tell which group is right: ${cause}. Give a drill or a copy its own place for backups. ` +
     `If this group is the right one, run ${choose}${forAll}`
 }

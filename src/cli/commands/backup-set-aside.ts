@@ -1,5 +1,6 @@
 import { checkNamespace } from '../../api/validate.js'
 import { systemClock } from '../../base/async/clock.js'
+import { shell } from '../../base/shell.js'
 import { PROGRESS_MS, writeBackupFile } from '../backup-target.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
@@ -46,7 +47,7 @@ export async function backUpSetAside (file: string | undefined, parsed: Parsed, 
     await writeBackupFile(file, backup, output, { json, facts, lines: describe(group) })
     for (const other of others) {
       output.err(warningLine(`This node has also set aside data of cluster ${other.clusterId} (${other.reason}). ` +
-        `To read that, add --incarnation ${other.incarnation}`, json))
+        shell`To read that, add --incarnation ${other.incarnation}`, json))
     }
   })
   return 0

@@ -6,6 +6,7 @@ import { printLines, table, textField, toJson } from '../output.js'
 import { MAX_WAITING } from '../../recipes/cron/types.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { FORMS, parseTime } from '../../base/values.js'
+import { shell } from '../../base/shell.js'
 import { reach } from '../shared-options.js'
 import { unsetOptions } from '../unset-options.js'
 import { withClient } from '../with-client.js'
@@ -164,9 +165,10 @@ async function obstacles (client: KeyValue, namespace: string, job: Job, signal:
   const needsWorker = workers?.rows.length === 0 && (paused || next !== undefined || overdueBy !== undefined)
   const overdue = overdueBy === undefined ? '' : `, and has been due for ${Math.round(overdueBy / 1_000)} s`
   return [
-    paused && `is paused. Resume it with "raftmesh cron resume ${namespace} ${name}"`,
-    aheadBy !== undefined && `rests, because a clock was ahead. Correct the clock, and run "raftmesh cron rewind ${namespace} ${name}"`,
-    needsWorker && `has no worker${overdue}. Start one with "raftmesh cron run ${namespace} ${name} -- CMD"`
+    paused && shell`is paused. Resume it with "raftmesh cron resume ${namespace} ${name}"`,
+    aheadBy !== undefined &&
+      shell`rests, because a clock was ahead. Correct the clock, and run "raftmesh cron rewind ${namespace} ${name}"`,
+    needsWorker && `has no worker${overdue}. ` + shell`Start one with "raftmesh cron run ${namespace} ${name} -- CMD"`
   ].filter(reason => reason !== false)
 }
 

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { onClusterFailure } from '../failure.js'
 import { commandLogger } from '../logger.js'
 import { errorText } from '../output.js'
+import { shell } from '../../base/shell.js'
 import type { HttpServer } from '../../gateway/index.js'
 import type { Cluster, RaftNode } from '../../api/api.js'
 import type { Command, Parsed, RunContext } from '../command.js'
@@ -41,8 +42,8 @@ async function runDev (parsed: Parsed, { signal: stop, output }: RunContext): Pr
     await first.waitForLeader({ signal })
     await using web = await serve(nodes[0] as RaftNode, parsed.number('port'))
     output.out(`Dashboard: ${web.url}`)
-    output.out(`Write:     curl -X PUT ${web.url}/v1/kv/greeting -d hello`)
-    output.out(`Watch:     curl -N ${web.url}/v1/watch`)
+    output.out(shell`Write:     curl -X PUT ${web.url}/v1/kv/greeting -d hello`)
+    output.out(shell`Watch:     curl -N ${web.url}/v1/watch`)
     output.out('Ctrl-C stops the three nodes and deletes their data.')
     await Promise.all(samples.map(async sample => { await repeat(sample, clusters, signal, output) }))
     output.out('stopping')

@@ -3,6 +3,7 @@ import { InvalidArgumentError } from '../../errors.js'
 import { isOwnPublicFile, openToOthers } from '../../base/owner-only.js'
 import { tryDecodeText } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
+import { shell } from '../../base/shell.js'
 import { UsageError } from '../usage-error.js'
 import { readBytes, readText, refuseSecretAsPath } from '../input-file.js'
 import type { OptionSpec, Parsed } from '../command.js'
@@ -55,7 +56,7 @@ function parseAddress (text: string, flag: string): { host: string, port: number
 function servedOf (parsed: Parsed, namespaces: readonly string[]): readonly string[] {
   const named = parsed.list('http-namespace')
   const unknown = named.find(namespace => !namespaces.includes(namespace))
-  if (unknown !== undefined) throw new UsageError(`--http-namespace ${unknown} is not among the namespaces of this node`, 'start')
+  if (unknown !== undefined) throw new UsageError(shell`--http-namespace ${unknown} is not among the namespaces of this node`, 'start')
   if (named.length === 0 && parsed.text('key-file') !== undefined) {
     throw new UsageError('--http with --key-file needs --http-namespace for each namespace to serve, ' +
       'because HTTP clients do not need the key', 'start')

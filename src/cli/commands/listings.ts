@@ -1,5 +1,6 @@
 import { systemClock } from '../../base/async/clock.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
+import { shell } from '../../base/shell.js'
 import { NotAuthorizedError } from '../../errors.js'
 import { lockState } from '../../recipes/lock/lock-state.js'
 import { listNames, NAMES_PER_PAGE } from '../../recipes/shared/list-names.js'
@@ -59,7 +60,7 @@ const listing = <Entry> ({ kind, heads, read, cells, warning, advice }: Listing<
   else if (entries.length > 0) printLines(output, table([heads, ...entries.map(entry => cells(entry).map(String))]))
   const notes = [...entries.map(entry => warning?.(entry)), advice?.(entries, parsed.positionals[0])]
   if (!json) for (const line of notes) if (line !== undefined) output.err(line)
-  if (!json && next !== undefined) output.err(`There are more ${kind}s: go on with --after=${toJson(next)}`, { isResult: true })
+  if (!json && next !== undefined) output.err(`There are more ${kind}s: ` + shell`go on with --after=${next}`, { isResult: true })
   return 0
 }
 
@@ -93,8 +94,8 @@ export const listLocks = listing({
     heldSince === undefined ? '' : durationText(heldFor(heldSince)), waiting, nodeName
   ],
   advice: (locks, namespace) => locks.some(({ heldSince }) => heldFor(heldSince) > LONG_HOLD_MS)
-    ? `To free a lock, stop its holder, or run "raftmesh lease revoke ${namespace} LEASE". That does not stop the holder: it may go on ` +
-      'working beside the next one, unless its writes check the token'
+    ? shell`To free a lock, stop its holder, or run "raftmesh lease revoke ${namespace} LEASE". That does not stop the holder: it may ` +
+      'go on working beside the next one, unless its writes check the token'
     : undefined
 })
 

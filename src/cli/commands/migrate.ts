@@ -1,6 +1,7 @@
 import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkJsonShape } from '../../base/json-limits.js'
+import { shell } from '../../base/shell.js'
 import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readText } from '../input-file.js'
 import { keyRing } from '../key-file.js'
@@ -48,7 +49,7 @@ function followed (parsed: Parsed): Record<string, string> {
     throw new UsageError('Each --follow needs one --cluster, with the id that --keep printed for its namespace', 'migrate')
   }
   const twice = namespaces.find((namespace, i) => clusters[namespaces.indexOf(namespace)] !== clusters[i])
-  if (twice !== undefined) throw new UsageError(`--follow ${twice} is given twice, with different cluster ids`, 'migrate')
+  if (twice !== undefined) throw new UsageError(shell`--follow ${twice} is given twice, with different cluster ids`, 'migrate')
   return Object.fromEntries(namespaces.map((namespace, i) => [namespace, clusters[i]]))
 }
 
@@ -77,7 +78,7 @@ function reportLines (dataDir: string, { peer, namespaces }: MigrationReport): s
     '1. On each voter, save its report (a group of one needs none):',
     '     raftmesh migrate --data DIR --json > FILE',
     '2. Keep each namespace on one voter: the one with the highest last term, and among those the highest last index.',
-    `     raftmesh migrate --data ${dataDir} --keep NAMESPACE --report FILE --report FILE`,
+    shell`     raftmesh migrate --data ${dataDir} --keep NAMESPACE --report FILE --report FILE`,
     '3. On all other nodes, follow the cluster id that step 2 prints:',
     '     raftmesh migrate --data DIR --follow NAMESPACE --cluster ID'
   ]
@@ -98,7 +99,7 @@ function resultLines ({ kept, followed, waiting, oldDirectory }: Migrated): stri
   return [
     ...Object.entries(kept).flatMap(([namespace, clusterId]) => [
       `${namespace} is now cluster ${clusterId}, and this node is its only member. On each other node, run:`,
-      `  raftmesh migrate --data DIR --follow ${namespace} --cluster ${clusterId}`
+      shell`  raftmesh migrate --data DIR --follow ${namespace} --cluster ${clusterId}`
     ]),
     ...Object.entries(followed).map(([namespace, clusterId]) => `${namespace} joins cluster ${clusterId} when this node starts.`),
     `The old data is in ${oldDirectory}. Delete that directory when all namespaces run on all nodes.`,

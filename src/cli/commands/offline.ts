@@ -4,6 +4,7 @@ import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
 import { stopped } from '../shared-options.js'
+import { shell } from '../../base/shell.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { NamespaceReport } from '../../offline/inspect.js'
 import type { RecoveryFacts } from '../../offline/recover.js'
@@ -39,7 +40,7 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
     `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
     `The data as it was before is in ${recovered.copy}.`,
     'Start this node, and then the others one at a time. Keep their data: it may have writes that this node lacks.',
-    `After each, run "raftmesh ready ${namespace}" there. It fails while that node sees two groups.`,
+    shell`After each, run "raftmesh ready ${namespace}" there. It fails while that node sees two groups.`,
     'At its first start, this node asks for the old group. It refuses to serve if that group works again.',
     'If it is a tenant of a pool, run "raftmesh pool recover" after the start. The pool then continues from this group'
   ])

@@ -4,6 +4,7 @@ import { MAX_MEMBER_WAIT_MS } from '../../api/presets.js'
 import { NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { POOL_NOT_OPEN } from '../../node/service/node-readiness.js'
 import { isTransient } from '../../base/failures.js'
+import { shell } from '../../base/shell.js'
 import { keyRing } from '../key-file.js'
 import { leftText } from '../left-text.js'
 import { printLines, toJson } from '../output.js'
@@ -119,7 +120,7 @@ export const leavePool: ForPool = async (node, parsed, context) => {
   const peer = node.peerId.toString()
   if (await drainToLeave(node, peer, parsed, context) === 'no-rights') {
     throw new NotAuthorizedError(`Only the operator of a node may make it leave ${pool}: run this on its machine with --data DIR, ` +
-      `pass its operator token with --token-file, or run "raftmesh pool drain ${pool} ${peer}"`)
+      shell`pass its operator token with --token-file, or run "raftmesh pool drain ${pool} ${peer}"`)
   }
   context.output.out(parsed.flag('json') ? toJson({ left: pool, node: peer }) : leftText(peer, pool, false))
   return 0

@@ -1,5 +1,6 @@
 import { checkNamespace } from '../../api/validate.js'
 import { mebibytes } from '../../base/values.js'
+import { shell } from '../../base/shell.js'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { progressOf, readShare } from '../../pool/drain-progress.js'
 import { keyRing } from '../key-file.js'
@@ -103,7 +104,7 @@ const createName: PoolHandler = async (admin, parsed, { signal, output, json }) 
 const removeName: PoolHandler = async (admin, parsed, { signal, output, json }) => {
   const [pool, name] = parsed.positionals
   if (!await admin.delete(name, { force: parsed.flag('force'), signal })) {
-    throw new UnknownNamespaceError(`The pool ${pool} has no namespace "${name}": "raftmesh pool ls ${pool}" lists the names`)
+    throw new UnknownNamespaceError(`The pool ${pool} has no namespace "${name}": ` + shell`"raftmesh pool ls ${pool}" lists the names`)
   }
   output.out(json ? toJson({ deleted: `${pool}/${name}` }) : `${pool}/${name} is deleted`)
   return 0
@@ -133,7 +134,8 @@ const drainNode: PoolHandler = async (admin, parsed, context) => {
     throw new UnavailableError(`${node} is not empty yet, and its drain goes on: "raftmesh pool status" shows it, and --cancel ends it`)
   })
   const verdict = staysMember
-    ? `but the directory still needs it, as the pool has too few other nodes: run "raftmesh leave ${context.directory.namespace}" on it`
+    ? 'but the directory still needs it, as the pool has too few other nodes: ' +
+      shell`run "raftmesh leave ${context.directory.namespace}" on it`
     : 'and may be stopped'
   output.out(json ? toJson({ node, draining: true, copies: 0, mayStop: !staysMember }) : `${node} is empty, ${verdict}`)
   return 0

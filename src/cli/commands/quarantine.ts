@@ -3,6 +3,7 @@ import { isProgramKey, QUARANTINE, quarantinedKey } from '../../recipes/quaranti
 import { textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
+import { shell } from '../../base/shell.js'
 import type { Client, ClusterStats } from '../../api/api.js'
 import type { Command, Handler } from '../command.js'
 
@@ -33,7 +34,7 @@ export async function readQuarantine (client: Client, { state, machineVersion }:
 export function quarantineProblem (namespace: string, { quarantine }: Quarantined): string | undefined {
   if (quarantine === undefined || quarantine.values === 0) return undefined
   return `a merge has put ${quarantine.values} of the values in quarantine, because their keys had other values here. ` +
-    `Read them with "raftmesh quarantine ${namespace}", and then add --delete`
+    shell`Read them with "raftmesh quarantine ${namespace}", and then add --delete`
 }
 
 const showQuarantine: Handler = async (client, parsed, { signal, output, json }) => {

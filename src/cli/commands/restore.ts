@@ -6,6 +6,7 @@ import { printLines, toJson, warningLine } from '../output.js'
 import { stopped } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import { keyOption } from '../../api/protections.js'
+import { shell } from '../../base/shell.js'
 import type { Restored } from '../../offline/restore.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 
@@ -27,7 +28,7 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
     : await restore(await readBackupFile(file, parsed, context))
   printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
     `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
-    `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
+    shell`Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
     '--listen. Other nodes can then join',
     ...header.poolSettings === undefined ? [] : ['A pool does not use this group. To restore into a pool, run "raftmesh pool restore"']
   ])

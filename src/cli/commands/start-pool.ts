@@ -1,6 +1,7 @@
 import { checkNamespace } from '../../api/validate.js'
 import { UsageError } from '../usage-error.js'
 import { keyOption } from '../../api/protections.js'
+import { shell } from '../../base/shell.js'
 import type { JoinOptions, PoolOptions } from '../../api/api.js'
 import type { OptionSpec, Parsed } from '../command.js'
 
@@ -37,7 +38,9 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
   checkNamespace(pool)
   const namespaces = parsed.list('namespace')
   const own = namespaces.find(namespace => namespace === pool || namespace.slice(0, namespace.lastIndexOf('/')) === pool)
-  if (own !== undefined) throw new UsageError(`${own} belongs to the pool, which chooses its nodes: leave out --namespace ${own}`, 'start')
+  if (own !== undefined) {
+    throw new UsageError(shell`${own} belongs to the pool, which chooses its nodes: leave out --namespace ${own}`, 'start')
+  }
   const idle = namespaces.length === 0 ? firstGiven(ONLY_FOR_NAMESPACES) : undefined
   if (idle === 'cluster') throw new UsageError('--cluster has no effect on a pool: choose its directory with --pool-cluster', 'start')
   if (idle !== undefined) throw new UsageError(`--${idle} has no effect on a pool: leave it out, or add a --namespace`, 'start')

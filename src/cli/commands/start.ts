@@ -18,6 +18,7 @@ import { readToken } from '../token.js'
 import { keyFile } from '../shared-options.js'
 import { watchLeaderless } from '../leaderless.js'
 import { systemClock } from '../../base/async/clock.js'
+import { shell } from '../../base/shell.js'
 import { fitAdvice } from '../../api/advice.js'
 import { hideSecretsInLog } from '../../secrets.js'
 import { checkLocalOnly, furtherReach } from '../../net/local-only.js'
@@ -43,7 +44,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const optional = parsed.list('optional')
   const unknown = optional.find(name => name !== poolName && !namespaces.includes(name))
   if (unknown !== undefined) {
-    throw new UsageError(`--optional ${unknown} names nothing that this node opens: add --namespace ${unknown}`, 'start')
+    throw new UsageError(shell`--optional ${unknown} names nothing that this node opens: add --namespace ${unknown}`, 'start')
   }
   const options = { ...joinOptions(parsed), backups: backupOptionsOf(parsed), ...keyOption(await keyRing(parsed)) }
   const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
@@ -147,7 +148,8 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     await node.pool(pool, { ...poolOptions, optional: optional.includes(pool) })
     const directory = node.raft.joined(pool)
     if (directory !== undefined) report(directory, tell, names)
-    tell('pool', { pool, zone: poolOptions.zone }, () => [`${pool}: this node is in the pool; "raftmesh pool status ${pool}" shows it`])
+    tell('pool', { pool, zone: poolOptions.zone }, () =>
+      [shell`${pool}: this node is in the pool; "raftmesh pool status ${pool}" shows it`])
   }
   // At the same time, because a new node may wait some seconds for the peers of each.
   await Promise.all([...namespaces.map(joinNamespace), ...poolName === undefined ? [] : [openPool(poolName)]])

@@ -2,6 +2,7 @@ import { fitAdvice } from '../../api/advice.js'
 import { NotAuthorizedError } from '../../errors.js'
 import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { isShuttingDown } from '../../base/group-safety.js'
+import { shell } from '../../base/shell.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { distinctNamer } from '../node-names.js'
@@ -143,7 +144,7 @@ function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): strin
   if (lostValues !== undefined) lines.push('', `TO CHECK: ${lostValues}`)
   for (const other of pendingMerges) {
     lines.push('', `This group waits for cluster ${other} to give way to it. ` +
-      `If all nodes of that group are lost for good: raftmesh cancel-merge ${namespace} ${other}`)
+      shell`If all nodes of that group are lost for good: raftmesh cancel-merge ${namespace} ${other}`)
   }
   if (needsDecision !== undefined) lines.push('', `TO DECIDE: ${needsDecision}`)
   for (const trouble of [damage, dispute]) if (trouble !== undefined) lines.push('', `DAMAGE: ${trouble}`)

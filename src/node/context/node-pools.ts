@@ -1,5 +1,6 @@
 import { InvalidArgumentError, MembershipError } from '../../errors.js'
 import { RefusedOpens } from './refused-opens.js'
+import { shell } from '../../base/shell.js'
 import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Pool } from '../../pool/pool.js'
@@ -80,7 +81,8 @@ export class NodePools extends KnownPools<Pool> {
   async beforeRemoval (namespace: string, peer: string, isLeaving: boolean, options: WhenReadyOptions): Promise<boolean> {
     const owner = isLeaving ? this.find(parentOf(namespace)) : undefined
     if (owner !== undefined) {
-      throw new MembershipError(`${namespace} belongs to a pool, which chooses its nodes: run "raftmesh leave ${owner.name}" to leave that`)
+      throw new MembershipError(
+        shell`${namespace} belongs to a pool, which chooses its nodes: run "raftmesh leave ${owner.name}" to leave that`)
     }
     return await this.find(namespace)?.departures.beforeRemoval(peer, options) ?? false
   }

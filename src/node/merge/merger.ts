@@ -18,6 +18,7 @@ import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
 import { allMembers, peerPart } from '../../protocol/group-view.js'
 import { ClaimWitnesses, precedenceOf } from '../../protocol/witnesses.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
+import { shell } from '../../base/shell.js'
 import type { ImporterPorts } from './importer.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
 import type { ClaimWitnessesInit } from '../../protocol/witnesses.js'
@@ -125,7 +126,8 @@ export class Merger {
     if (found === undefined) return
     throw new MembershipError(`The merge of ${namespace} with cluster ${clusterId} was not cancelled: ` +
       `peer ${found.peer} is in that group, and answers. Let the groups merge, or start each node of that group again ` +
-      `with --cluster ${hex(groupId() ?? new Uint8Array(0))}, or with the option clusterId: it sets its data aside and joins this group`)
+      shell`with --cluster ${hex(groupId() ?? new Uint8Array(0))}, or with the option clusterId: ` +
+      'it sets its data aside and joins this group')
   }
 
   /** Returns what this node's group has committed, for any peer that asks. */

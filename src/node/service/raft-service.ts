@@ -40,6 +40,7 @@ import { checkLeave } from '../../protocol/member-changes.js'
 import { makeLocalClient } from './local-client.js'
 import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
+import { shell } from '../../base/shell.js'
 import { registerMetrics } from './metrics.js'
 import { NodePools } from '../context/node-pools.js'
 import { RefusedOpens } from '../context/refused-opens.js'
@@ -375,7 +376,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const { running } = this
     const rescue = running && await openRescueSocket(async directory => await this.#openControl(directory, running))
       .catch((error: Error) => void this.#log.error('no other control socket was opened: %s', error.message))
-    const way = rescue === undefined ? '--peer and --token-file' : `--data ${rescue.directory}`
+    const way = rescue === undefined ? '--peer and --token-file' : shell`--data ${rescue.directory}`
     this.components.logger.warn(`${loss.message}. Commands reach this node with ${way}`, 'directory')
     return rescue
   }

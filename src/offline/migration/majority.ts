@@ -1,4 +1,5 @@
 import { hex } from '../../base/bytes.js'
+import { shell } from '../../base/shell.js'
 import { ConflictError } from '../../errors.js'
 import { isQuorum } from '../../raft/quorum.js'
 import { memberId, peerOf } from '../../wire/index.js'
@@ -25,7 +26,7 @@ export function checkMajority (namespace: string, self: string, own: Candidate, 
   for (const { peer, namespaces } of reports.filter(({ peer }) => peer !== self)) {
     const found = namespaces.find(other => other.namespace === namespace)
     if (found?.successor !== undefined) {
-      throw refuse(`${peer} has migrated it already. Use --follow ${namespace} --cluster ${found.successor} here`)
+      throw refuse(shell`${peer} has migrated it already. Use --follow ${namespace} --cluster ${found.successor} here`)
     }
     const group = found?.group
     if (group?.clusterId !== hex(own.identity.clusterId)) {

@@ -1,4 +1,5 @@
-import { quote } from '../../base/arguments.js'
+import { shorten } from '../../base/arguments.js'
+import { shell } from '../../base/shell.js'
 
 /** Names such as `base64`, `isBase64Encoded`, `content-encoding`, `value_b64` or `compressed`. */
 const ENCODING_NAME =
@@ -37,12 +38,6 @@ export function fieldAdvice (name: string, source: string, isPlain: boolean): st
   // A type of "string" in this entry suggests other types in later ones.
   const isType = /^"[a-z]/i.test(source) && NOT_ENCODED.test(source)
   const condition = isType ? `if it names an encoding in a later entry, ${DECODE}. Otherwise ` : ''
-  return `${condition}remove it, or leave it out with --ignore-field${shellValue(quote(name).slice(1, -1))} (option ignoreFields)` +
+  return `${condition}remove it, ` + shell`or leave it out with --ignore-field ${shorten(name, 60)} (option ignoreFields)` +
     (consequence === undefined ? '' : `. ${consequence}`)
-}
-
-/** Returns the value of a flag with its separator, so that a shell and the command line read it unchanged. */
-function shellValue (text: string): string {
-  const word = /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
-  return `${text.startsWith('-') ? '=' : ' '}${word}`
 }

@@ -4,6 +4,7 @@ import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
 import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
+import { shell } from '../../base/shell.js'
 import { DECODE, fieldAdvice, marksEncoded } from './field-advice.js'
 import { checkTtl } from './import-entries.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -235,7 +236,7 @@ function formatOf ({ line, fields }: ParsedObject, isInArray: boolean): EntryFor
   if (!isConsul && !fields.has('create_revision') && !fields.has('mod_revision')) return 'plain'
   const [tool, format] = isConsul ? ['Consul', 'consul'] : ['etcd', 'etcd']
   throw new InvalidArgumentError(`Line ${line} looks like an entry of ${tool}, whose values are base64: ` +
-    `decode them with --format ${format}, or store them as they are with --format plain (option format)`)
+    shell`decode them with --format ${format}, or store them as they are with --format plain (option format)`)
 }
 
 function ttlOf ({ line, fields }: ParsedObject): number | undefined {

@@ -8,6 +8,7 @@ import { InvalidArgumentError, StoreIdentityError, StoreInUseError, StorePoisone
 import { checkDuration } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { openToOthers } from '../../base/owner-only.js'
+import { shell } from '../../base/shell.js'
 import { encodeOps } from './journal/record.js'
 import { dataPath, DEFAULT_DATA_NAME } from '../directory/data-path.js'
 import { firstKey } from '../delete-range.js'
@@ -287,7 +288,7 @@ async function checkFormat (level: LevelOrderedStore, path: string, keepFormat: 
 
 function otherFormat (path: string, version: number): StoreIdentityError {
   const advice = version === 1
-    ? `stop all nodes of the group, and run "raftmesh migrate --data ${path}", which shows the next steps`
+    ? shell`stop all nodes of the group, and run "raftmesh migrate --data ${path}", which shows the next steps`
     : version === 2 ? 'use that version, or start the node once with this one, which converts the directory' : 'run that version again'
   return new StoreIdentityError(
     `The data directory ${path} has format ${version}, of ${version > FORMAT ? 'a newer' : 'an older'} version of raftmesh. ` +

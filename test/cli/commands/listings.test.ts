@@ -32,7 +32,7 @@ describe('queue ls and lock ls', () => {
       'mail   2       1         0       0      active',
       'sms    0       0         0       0      paused'
     ])
-    expect((await ls('queue', '--limit', '1')).at(-1)).toBe('stderr: There are more queues: go on with --after="mail"')
+    expect((await ls('queue', '--limit', '1')).at(-1)).toBe('stderr: There are more queues: go on with --after=mail')
   })
 
   it('print the holder of a lock and the number of waiters', async () => {

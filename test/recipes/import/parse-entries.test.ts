@@ -221,7 +221,7 @@ describe('advice', () => {
     [{ namespace: 'team' }, 'overwrite each other'], [{ deleted: true }, 'are then stored too'], [{ expiresAt: 5 }, 'do not expire']
   ])('says what is lost without %j', async (fields, loss) => { expect(await refusalOf(rowWith(fields))).toContain(loss) })
 
-  it.each([['created by', " 'created by'"], ['$id', " '$id'"], ["o'clock", " 'o'\\''clock'"], ['-x', '=-x']])(
+  it.each([['created by', " 'created by'"], ['$id', " \\$'id'"], ["o'clock", " 'o'\\''clock'"], ['-x', '=-x']])(
     'writes the field %s as a shell needs it', async (name, written) => {
       expect(await refusalOf(rowWith({ [name]: 1 }))).toContain(`--ignore-field${written} `)
     })

@@ -81,7 +81,7 @@ describe('openNodeStore', () => {
     await chmod(path, 0o750)
     const error = await failure(openNodeStore(path))
     expect(error).toBeInstanceOf(InvalidArgumentError)
-    expect(error.message).toContain(`chmod -R go-rwx '${path}'`)
+    expect(error.message).toContain(`chmod -R go-rwx ${path}`)
     await chmod(path, 0o700)
     await open(path)
   })
