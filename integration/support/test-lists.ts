@@ -83,6 +83,7 @@ export const SLOW = [
   'integration/cli/start-optional.test.ts',
   'integration/cli/surroundings.test.ts',
   'integration/faults/full-disk.test.ts',
+  'integration/gateway/dashboard-changes.test.ts',
   'integration/gateway/gateway-rfc.test.ts',
   'integration/gateway/gateway-security.test.ts',
   'integration/gateway/gateway.test.ts',

@@ -31,8 +31,8 @@ export async function request (path, { method = 'GET', query = {}, body, headers
   if (response.status === 204) return undefined
   const result = await response.json()
   const Failure = response.status === 404 ? NotFound : result.error?.name === 'NotAuthorizedError' ? NotAuthorized : Error
-  if (!response.ok) throw new Failure(result.error?.message ?? `The request failed with status ${response.status}`)
-  return result
+  if (response.ok) return result
+  throw Object.assign(new Failure(result.error?.message ?? `The request failed with status ${response.status}`), { kind: result.error?.name })
 }
 
 /** Encodes a name or a key for a path, as base64url. A browser would drop the names `.` and `..`, even if they are percent-encoded. */

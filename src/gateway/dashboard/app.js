@@ -1,4 +1,5 @@
 import { LoginNeeded, request } from './api.js'
+import { mayChange } from './changes.js'
 import { cron } from './cron.js'
 import { act, el, render, say } from './dom.js'
 import { plural, setNames } from './format.js'
@@ -35,8 +36,7 @@ const app = {
   events: [],
   /** Commit indexes of the last seconds, by namespace. */
   samples: new Map(),
-  /** Whether the user has switched changes on. */
-  mayChange: false,
+  get mayChange () { return mayChange() },
   isAdmin: false,
   page: undefined,
   /** The parameters in an address such as `#queues?ns=…`. */
@@ -161,10 +161,7 @@ async function begin () {
 }
 
 byId('namespace').onchange = ({ target }) => { app.select(target.value) }
-byId('changes').firstElementChild.onchange = ({ target }) => {
-  app.mayChange = target.checked
-  draw()
-}
+byId('changes').firstElementChild.onchange = draw
 byId('logout').onclick = act(async () => {
   await request('session', { method: 'DELETE' })
   location.reload()

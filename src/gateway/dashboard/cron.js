@@ -1,5 +1,5 @@
 import { inPath, request } from './api.js'
-import { act, confirmed, el, say } from './dom.js'
+import { change, confirmed, el, say } from './dom.js'
 import { duration, plural, timeOfDay } from './format.js'
 import { refreshing } from './refresh.js'
 import { sinceText } from './overview.js'
@@ -34,7 +34,8 @@ function drawRun ({ tick, state: outcome, attempt, startedAt, endedAt, error }) 
 function drawJob (app, job) {
   const now = app.mesh.at
   const query = { ns: state.ns }
-  const send = (method, path, text, more) => act(async () => {
+  const send = (method, path, text, { ask, ...more } = {}) => change(async () => {
+    if (ask !== undefined && !await confirmed(...ask)) return
     await request(path, { method, query: { ...query, ...more } })
     say(text)
     await load(app)
@@ -67,9 +68,7 @@ function drawJob (app, job) {
         : el('button', { type: 'button', onclick: send('POST', `${path}/pause`, `${job.name} is paused`) }, 'Pause'),
       el('button', {
         type: 'button', class: 'danger',
-        onclick: act(async () => {
-          if (await confirmed(`Remove ${job.name}?`, 'The job and its history are deleted.', 'Remove')) await send('DELETE', path, `${job.name} is removed`)()
-        })
+        onclick: send('DELETE', path, `${job.name} is removed`, { ask: [`Remove ${job.name}?`, 'The job and its history are deleted.', 'Remove'] })
       }, 'Remove')))
 }
 

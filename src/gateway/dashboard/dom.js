@@ -1,4 +1,5 @@
 /** Creates elements and keeps the page up to date. Text always becomes text nodes, so stored values cannot add elements. */
+import { markButtons, runChange } from './changes.js'
 
 const SVG = 'http://www.w3.org/2000/svg'
 
@@ -10,6 +11,7 @@ export const svg = (tag, properties, ...children) => build(document.createElemen
 
 function build (element, properties, children) {
   for (const [name, value] of Object.entries(properties ?? {})) {
+    if (value?.isChange) element.dataset.changes = ''
     if (typeof value === 'function') element[name] = value
     else if (value === true) element.setAttribute(name, '')
     else if (value !== undefined && value !== null && value !== false) element.setAttribute(name, value)
@@ -26,6 +28,7 @@ export function render (container, ...children) {
   const next = document.createElement('div')
   next.append(...children.flat(3).filter(child => child !== undefined && child !== null && child !== false))
   updateChildren(container, [...next.childNodes])
+  markButtons()
 }
 
 const LISTENERS = ['onclick', 'oninput', 'onchange', 'onsubmit', 'ontoggle']
@@ -75,6 +78,8 @@ export async function confirmed (title, text, action) {
   document.getElementById('confirm-text').textContent = text
   document.getElementById('confirm-yes').textContent = action
   dialog.returnValue = 'no'
+  // The dialog may open under the pointer, between the two clicks of a double click.
+  dialog.onclick = event => { if (event.detail > 1) event.preventDefault() }
   dialog.showModal()
   await new Promise(resolve => { dialog.addEventListener('close', resolve, { once: true }) })
   return dialog.returnValue === 'yes'
@@ -99,3 +104,6 @@ export const act = action => async event => {
     say(error.message, 'bad')
   }
 }
+
+/** Like `act`, for an action that changes something on the server: see `runChange`. */
+export const change = action => Object.assign(async event => { await runChange(act(action), event) }, { isChange: true })

@@ -1,5 +1,5 @@
 import { request } from './api.js'
-import { act, confirmed, drawTable, el, say, svg } from './dom.js'
+import { change, confirmed, drawTable, el, say, svg } from './dom.js'
 import { bytes, colourOf, count, duration, fullTime, shortPeer } from './format.js'
 
 /** How many committed entries a member still lacks, as a bar: full means none. For a silent member, since when it is so. */
@@ -31,7 +31,7 @@ function drawActions (app, { peer, voter, answers }) {
   const name = shortPeer(peer)
   const action = (label, title, text, send, kind = '') => el('button', {
     type: 'button', class: `small ${kind}`,
-    onclick: act(async () => {
+    onclick: change(async () => {
       if (!await confirmed(title, text, label)) return
       await send()
       say(`Done: ${label.toLowerCase()} ${name}`)

@@ -1,13 +1,13 @@
-import { inPath, request } from './api.js'
+import { request } from './api.js'
 import { drawContents, hasContents, hasNoContents, loadContents } from './contents.js'
-import { act, confirmed, el, say } from './dom.js'
-import { count, plural } from './format.js'
+import { act, el } from './dom.js'
+import { closeEditor, drawEditor, editKey, editNewKey, noteWrite, openKey } from './editor.js'
 
 const PAGE = 100
 const LOADING = 'Loading…'
 /** `listing` says why the rows are not known. It is undefined once they have arrived. */
 const state = {
-  ns: undefined, isShown: false, prefix: '', rows: [], listing: LOADING, next: undefined, open: undefined, changed: new Map(), source: undefined
+  ns: undefined, isShown: false, prefix: '', rows: [], listing: LOADING, next: undefined, changed: new Map(), source: undefined
 }
 
 /** Keys that are not text cannot be edited here. */
@@ -41,7 +41,7 @@ function follow (app, revision) {
     for (const change of JSON.parse(data).changes) {
       const name = nameOf(change)
       const at = state.rows.findIndex(row => nameOf(row) === name)
-      if (name === state.open?.key && change.type === 'set' && !app.mayChange) Object.assign(state.open, change)
+      if (change.type === 'set') noteWrite(app, change)
       if (change.type === 'delete') state.rows = state.rows.filter((_, i) => i !== at)
       else if (at !== -1) state.rows[at] = change
       else if (state.next === undefined || name < nameOf(state.rows.at(-1) ?? {})) {
@@ -54,63 +54,6 @@ function follow (app, revision) {
   source.addEventListener('compacted', act(async () => { await load(app) }))
 }
 
-async function open (app, key) {
-  const row = await request(`kv/${inPath(key)}`, { query: { ns: state.ns } })
-  state.open = { ...row, key, text: row.value, isText: row.value !== undefined }
-  app.draw()
-  // On a phone, the editor is below the list.
-  document.querySelector('.editor').scrollIntoView({ block: 'nearest' })
-  if (app.mayChange) document.getElementById('value')?.focus()
-}
-
-async function save (app) {
-  const { key, modRevision, text } = state.open
-  const headers = modRevision === undefined ? { 'If-None-Match': '*' } : { 'If-Match': `"${modRevision}"` }
-  await request(`kv/${inPath(key)}`, { method: 'PUT', query: { ns: state.ns }, body: new TextEncoder().encode(text), headers })
-  say(`Saved ${key}`)
-  await open(app, key)
-}
-
-async function remove (app) {
-  const { key, modRevision } = state.open
-  if (!await confirmed(`Delete ${key}?`, `The key is deleted from ${state.ns}.`, 'Delete')) return
-  await request(`kv/${inPath(key)}`, { method: 'DELETE', query: { ns: state.ns }, headers: { 'If-Match': `"${modRevision}"` } })
-  state.open = undefined
-  say(`Deleted ${key}`)
-  app.draw()
-}
-
-/** Makes JSON easier to read. Only for looking, because an edit must not change what the user did not touch. */
-function indented (text) {
-  try {
-    return JSON.stringify(JSON.parse(text), null, 2)
-  } catch {
-    return text
-  }
-}
-
-function drawEditor (app) {
-  const { open: row } = state
-  if (row === undefined) return el('section', { class: 'card editor empty' }, el('p', null, 'Choose a key to see its value'))
-  const isNew = row.modRevision === undefined
-  return el('section', { class: 'card editor', 'data-key': `editor ${isNew ? 'new' : row.key} ${app.mayChange}` },
-    el('form', { onsubmit: act(async () => { await save(app) }) },
-      isNew
-        ? el('label', null, 'Key', el('input', { type: 'text', required: true, autocomplete: 'off', oninput: ({ target }) => { row.key = target.value } }))
-        : el('h2', null, row.key),
-      !isNew && el('p', { class: 'note' }, `revision ${count(row.modRevision)}, ${plural(row.version, 'write')}${row.lease > 0 ? `, lease ${row.lease}` : ''}`),
-      row.isText
-        ? el('label', null, el('span', { class: isNew ? '' : 'sr' }, 'Value'), el('textarea', {
-          id: 'value', rows: 12, spellcheck: 'false', readonly: !app.mayChange, oninput: ({ target }) => { row.text = target.value }
-        }, app.mayChange ? row.value : indented(row.value)))
-        : el('p', { class: 'binary' }, `${row.valueBase64?.length ?? 0} characters of base64: the value is not text`),
-      app.mayChange
-        ? el('menu', null,
-          row.isText && el('button', { class: 'primary' }, isNew ? 'Create' : 'Save'),
-          !isNew && el('button', { type: 'button', class: 'danger', onclick: act(async () => { await remove(app) }) }, 'Delete'))
-        : el('p', { class: 'note' }, 'Switch on "Changes" to edit')))
-}
-
 function emptyText () {
   if (state.listing !== undefined) return state.listing
   if (state.prefix !== '') return 'No key begins with this'
@@ -120,12 +63,13 @@ function emptyText () {
 
 export const keys = {
   enter (app) {
-    Object.assign(state, { ns: app.group.namespace, isShown: true, rows: [], listing: LOADING, next: undefined, open: undefined })
+    Object.assign(state, { ns: app.group.namespace, isShown: true, rows: [], listing: LOADING, next: undefined })
     void act(async () => { await load(app) })()
     void loadContents(app)
   },
   leave () {
     state.source?.close()
+    closeEditor()
     Object.assign(state, { source: undefined, isShown: false })
   },
   draw (app) {
@@ -140,14 +84,14 @@ export const keys = {
               await load(app)
             })
           })),
-          app.mayChange && el('button', { type: 'button', onclick: () => { state.open = { key: '', text: '', value: '', isText: true }; app.draw() } }, 'New key')),
+          app.mayChange && el('button', { type: 'button', onclick: () => { editNewKey(app, state.ns) } }, 'New key')),
         state.rows.length === 0 && el('p', { class: 'empty' }, emptyText()),
         el('ul', { class: 'keys' }, state.rows.map(row => {
           const name = nameOf(row)
           const isFresh = now - (state.changed.get(name) ?? 0) < CHANGED_MS
           return el('li', { 'data-key': name }, el('button', {
-            type: 'button', class: `${isFresh ? 'fresh' : ''} ${state.open?.key === name ? 'selected' : ''}`, disabled: row.key === undefined,
-            'aria-current': state.open?.key === name ? 'true' : undefined, onclick: act(async () => { await open(app, name) })
+            type: 'button', class: `${isFresh ? 'fresh' : ''} ${openKey() === name ? 'selected' : ''}`, disabled: row.key === undefined,
+            'aria-current': openKey() === name ? 'true' : undefined, onclick: act(async () => { await editKey(app, state.ns, name) })
           }, el('span', { class: 'key' }, name), el('span', { class: 'note' }, `r${row.modRevision}`)))
         })),
         state.next !== undefined && el('button', { type: 'button', class: 'more', onclick: act(async () => { await load(app, { more: true }) }) }, 'More')),

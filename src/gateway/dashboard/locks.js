@@ -1,5 +1,5 @@
 import { inPath, request } from './api.js'
-import { act, confirmed, drawTable, el, say } from './dom.js'
+import { change, confirmed, drawTable, el, say } from './dom.js'
 import { count, duration, fullTime, plural, shortPeer } from './format.js'
 import { refreshing } from './refresh.js'
 
@@ -43,7 +43,7 @@ function drawEndButton (app, name, holder) {
     'unless its writes check the token. If you can, stop that process instead.'
   return el('button', {
     type: 'button', class: 'small danger',
-    onclick: act(async () => {
+    onclick: change(async () => {
       if (!await confirmed(`End the lease of the holder of ${name}?`, warning, 'End lease')) return
       await request(`leases/${holder.lease}`, { method: 'DELETE', query: { ns }, headers: { 'Raft-Cluster-Id': clusterId } })
       say(`${nameOf(holder)} no longer holds ${name}`)

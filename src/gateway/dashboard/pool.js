@@ -1,5 +1,5 @@
 import { request } from './api.js'
-import { act, confirmed, drawTable, el, say, svg } from './dom.js'
+import { change, confirmed, drawTable, el, say, svg } from './dom.js'
 import { bytes, count, labelsOf, plural } from './format.js'
 import { refreshing } from './refresh.js'
 
@@ -35,7 +35,7 @@ function drawFigures ({ nodes, namespaces, lackingCount, moveCount, backups }) {
 function drawDrain (app, pool, { peer, draining }, label) {
   return el('td', { class: 'actions' }, el('button', {
     type: 'button', class: 'small', 'aria-label': draining ? 'Cancel drain' : undefined,
-    onclick: act(async () => {
+    onclick: change(async () => {
       if (!draining && !await confirmed(`Drain ${label}?`, 'All its copies move to other nodes, and it gets no new ones.', 'Drain')) return
       await request(`pool/nodes/${peer}/drain`, { method: draining ? 'DELETE' : 'PUT', query: { pool } })
       say(draining ? `${label} takes copies again` : `${label} is draining`)

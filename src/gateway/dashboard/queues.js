@@ -1,5 +1,5 @@
 import { inPath, request } from './api.js'
-import { act, confirmed, el, say } from './dom.js'
+import { act, change, confirmed, el, say } from './dom.js'
 import { count, duration } from './format.js'
 import { drawList, forgetLink, linkedItem, loadList, showLinked, STATES } from './queue-items.js'
 import { refreshing } from './refresh.js'
@@ -44,7 +44,7 @@ function changeButton (app, name, { label, kind = '', method = 'POST', path, bod
   const query = { ns: state.ns }
   return el('button', {
     type: 'button', class: `small ${kind}`,
-    onclick: act(async () => {
+    onclick: change(async () => {
       if (ask !== undefined && !await confirmed(...ask)) return
       say(done(await request(`queues/${inPath(name)}${path}`, { method, query, body })))
       await load(app)
@@ -92,13 +92,14 @@ function drawKeep (app, name, { path, items, lost, without, hint }, keep) {
   const limits = [keep?.count && `at most ${count(keep.count)}`, age && `for ${age}`].filter(Boolean)
   const text = keep === undefined ? `Keeps ${without} ${items}` : `Keeps ${items}, ${limits.join(', ')}`
   if (!app.mayChange) return el('p', { class: 'note keep' }, text)
-  const save = act(async ({ target: { elements } }) => {
+  const query = { ns: state.ns }
+  const save = change(async ({ target: { elements } }) => {
     const body = { count: elements.count.value === '' ? undefined : Number(elements.count.value), age: elements.age.value.trim() || undefined }
     const isNone = (body.count ?? body.age) === undefined
     const mayDelete = without === 'all' ? !isNone : keep !== undefined
     const warning = `${isNone ? `All its ${items}` : `The ${items} beyond these limits`} are deleted with their ${lost}.`
     if (mayDelete && !await confirmed(`Change what ${name} keeps?`, warning, 'Change')) return
-    await request(`queues/${inPath(name)}/${path}`, { query: { ns: state.ns }, ...isNone ? { method: 'DELETE' } : { method: 'POST', body } })
+    await request(`queues/${inPath(name)}/${path}`, { query, ...isNone ? { method: 'DELETE' } : { method: 'POST', body } })
     say(`${name} keeps ${isNone ? `${without} ` : ''}${items}`)
     await load(app)
   })

@@ -1,0 +1,216 @@
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { serveHttp } from '../../src/gateway/index.js'
+import { hasBrowser, launchBrowser } from '../support/browser.js'
+import { LocalNodes } from '../support/local-nodes.js'
+import type { Browser, Locator, Page } from 'playwright-core'
+import type { HttpServer } from '../../src/gateway/index.js'
+import type { Cluster } from '../../src/index.js'
+
+const wait = { timeout: 30_000, interval: 20 }
+
+describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
+  let nodes: LocalNodes
+  let cluster: Cluster
+  let server: HttpServer
+  let browser: Browser
+  let page: Page
+  let box: Locator
+  /** The requests of the page that change something. */
+  const sent: string[] = []
+  const errors: Error[] = []
+
+  beforeAll(async () => {
+    [nodes, browser] = await Promise.all([LocalNodes.start(['a']), launchBrowser()])
+    cluster = await nodes.all[0].join('/raft/edited', { bootstrap: { mode: 'force' } })
+    await cluster.waitForLeader()
+    server = await serveHttp(nodes.all[0], { secret: false })
+    page = await browser.newPage({ reducedMotion: 'reduce' })
+    box = page.getByLabel('Value')
+    page.on('request', request => { if (request.method() !== 'GET') sent.push(request.url()) })
+    page.on('pageerror', error => { errors.push(error) })
+    await page.clock.install()
+    await page.goto(`${server.url}#keys`)
+  }, 120_000)
+
+  afterEach(() => {
+    sent.length = 0
+    expect(errors).toEqual([])
+  })
+
+  afterAll(async () => {
+    await browser?.close()
+    await server?.close()
+    await nodes?.[Symbol.asyncDispose]()
+  })
+
+  const button = (name: string): Locator => page.getByRole('button', { name, exact: true })
+  const changes = async (isOn: boolean): Promise<void> => { await page.getByLabel('Changes').setChecked(isOn, { force: true }) }
+  const shows = async (text: string): Promise<void> => { await expect.poll(async () => await box.inputValue(), wait).toBe(text) }
+
+  /** Skips the time for which the buttons rest. */
+  async function rest (): Promise<void> {
+    await expect.poll(async () => {
+      await page.clock.fastForward(500)
+      return await page.locator('[aria-disabled]').count()
+    }, wait).toBe(0)
+  }
+
+  async function open (key: string): Promise<void> {
+    await page.locator(`[data-key="${key}"] button`).dispatchEvent('click')
+    await page.getByRole('heading', { name: key, exact: true }).waitFor()
+  }
+
+  /** Returns the status of the last write. */
+  async function save (name = 'Save'): Promise<number | undefined> {
+    const statuses: number[] = []
+    const note = (response: { status: () => number, request: () => { method: () => string } }): void => {
+      if (response.request().method() === 'PUT') statuses.push(response.status())
+    }
+    page.on('response', note)
+    await button(name).dispatchEvent('click')
+    await rest()
+    page.off('response', note)
+    return statuses.at(-1)
+  }
+
+  it('a save keeps a ttl and a lease', async () => {
+    const { id: lease } = await cluster.lease({ ttl: '1h' })
+    await Promise.all([cluster.set('kept/lease', 'a', { lease }), cluster.set('kept/ttl', 'a', { ttl: '1h' })])
+    await changes(true)
+    for (const key of ['kept/lease', 'kept/ttl']) {
+      await open(key)
+      await box.fill('b')
+      expect(await save()).toBe(200)
+    }
+    expect((await cluster.scan({ prefix: 'kept/', ttls: true })).rows).toMatchObject([{ lease }, { ttl: expect.any(Number) }])
+  })
+
+  it('a group that cannot keep an expiry saves only permanent keys', async () => {
+    const json = { error: { name: 'MembershipError', message: 'A member is too old' } }
+    await page.route(/keepTtl/, async route => { await route.fulfill({ status: 409, json }) })
+    await cluster.set('permanent', 'a')
+    for (const [key, status] of [['kept/lease', 409], ['kept/ttl', 409], ['permanent', 200]] as const) {
+      await open(key)
+      expect(await save(), key).toBe(status)
+    }
+    await page.unroute(/keepTtl/)
+  })
+
+  it('follows a key while changes are off, and saves the value that it then shows', async () => {
+    await cluster.set('followed', 'old')
+    await changes(false)
+    await open('followed')
+    await cluster.set('followed', Uint8Array.of(0xff))
+    await page.getByText('the value is not text').waitFor()
+    await changes(true)
+    expect(await button('Save').count()).toBe(0)
+    await changes(false)
+    await cluster.set('followed', 'new')
+    await shows('new')
+    await changes(true)
+    expect([await save(), await cluster.getText('followed')]).toEqual([200, 'new'])
+  })
+
+  it('saves what the box shows after a draft, and not over a write that it has not shown', async () => {
+    await cluster.set('draft', 'first')
+    await open('draft')
+    await box.fill('discarded')
+    await changes(false)
+    await changes(true)
+    expect([await box.inputValue(), await save(), await cluster.getText('draft')]).toEqual(['first', 200, 'first'])
+
+    await box.fill('mine')
+    const { revision } = await cluster.set('draft', 'theirs')
+    await page.getByText(`r${revision}`, { exact: true }).waitFor()
+    expect([await save(), await box.inputValue(), await cluster.getText('draft')]).toEqual([412, 'mine', 'theirs'])
+    await open('draft')
+    await shows('theirs')
+    expect([await save(), await cluster.getText('draft')]).toEqual([200, 'theirs'])
+
+    await box.fill('discarded')
+    await open('draft')
+    await shows('theirs')
+  })
+
+  it.each([
+    ['crlf', '\ufeffa\r\nb\r\n', 'x\r\n'], ['mixed', '\na\r\nb\rc\n\0', 'x\n'], ['lf', '{ "a":1.0 }␍\n', 'x\n']
+  ])('keeps the rest of the value %s', async (key, value, added) => {
+    await cluster.set(key, value)
+    await open(key)
+    await box.press('Control+End')
+    await page.keyboard.type('x\n')
+    await save()
+    expect(await cluster.get(key)).toEqual(new TextEncoder().encode(value + added))
+  })
+
+  it('creates a key only while changes are on, and can then save it', async () => {
+    await button('New key').click()
+    await changes(false)
+    expect(await page.locator('.editor input').count()).toBe(0)
+    await changes(true)
+    await page.getByLabel('Key', { exact: true }).fill('created')
+    await box.fill('a')
+    await save('Create')
+    await box.fill('b')
+    expect([await save(), await cluster.getText('created')]).toEqual([200, 'b'])
+  })
+
+  it('sends no form while changes are off', async () => {
+    await changes(false)
+    await page.locator('.editor form').dispatchEvent('submit')
+    await open('permanent')
+    expect(sent).toEqual([])
+  })
+
+  it('shows numbers and fields as they are stored', async () => {
+    await cluster.set('order', '{"order":1234567890123456789,"2":[1.0,1e999,{ }],"2":"a, \\"b\\": ["}')
+    await open('order')
+    await shows('{\n  "order": 1234567890123456789,\n  "2": [\n    1.0,\n    1e999,\n    {}\n  ],\n  "2": "a, \\"b\\": ["\n}')
+  })
+
+  /** Clicks a button, and then the same place: as a double click, and as a click of its own once the page shows `result`. */
+  async function clickAgain (target: Locator, result: Locator): Promise<void> {
+    await target.hover()
+    await page.clock.pauseAt(await page.evaluate<number>('Date.now() + 60_000'))
+    const click = async (clickCount: number): Promise<void> => {
+      await page.mouse.down({ clickCount })
+      await page.mouse.up({ clickCount })
+    }
+    await click(1)
+    await result.waitFor()
+    await click(1)
+    await rest()
+    await click(2)
+    await page.clock.resume()
+  }
+
+  it('runs a job once for two clicks', async () => {
+    await cluster.cron.add({ name: 'report', schedule: '@yearly', delivery: 'at-most-once', overlap: 'allow' })
+    await cluster.cron.trigger('report')
+    await page.getByRole('link', { name: 'Cron', exact: true }).click()
+    await changes(true)
+    await clickAgain(button('Run now'), page.locator('.runs li').nth(1))
+    expect([sent.length, (await cluster.cron.history('report')).length]).toEqual([1, 2])
+  })
+
+  it('retries one item for two clicks, and another one for a later click', async () => {
+    const queue = cluster.queue('orders')
+    await queue.pushMany([1, 2, 3].map(() => ({ value: '{"order":1234567890123456789}' })))
+    for (const item of await queue.pop({ limit: 3 })) await item.fail(new Error('lost'), { final: true })
+    await page.getByRole('link', { name: 'Queues', exact: true }).click()
+    await button('3 dead letters').click()
+    await page.getByText('1234567890123456789').first().waitFor()
+    await clickAgain(button('Retry').first(), button('2 dead letters'))
+    expect([sent.length, (await queue.counts()).dead]).toEqual([1, 2])
+    await button('Retry').first().click()
+    await button('1 dead letter').waitFor()
+  })
+
+  it('takes no double click for the answer to a question', async () => {
+    await rest()
+    await button('Delete queue').click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).dispatchEvent('click', { detail: 2 })
+    await button('Cancel').click()
+    expect(sent).toEqual([])
+  })
+})
