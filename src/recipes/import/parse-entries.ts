@@ -3,6 +3,7 @@ import { checkOneOf, checkOptions, describe, quote } from '../../base/arguments.
 import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
 import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
+import { shell } from '../../base/shell.js'
 import { parseNumber } from '../../base/values.js'
 import { DECODE, fieldAdvice, marksEncoded } from './field-advice.js'
 import { checkTtl, doubtAboutTtl } from './import-entries.js'
@@ -241,7 +242,7 @@ function formatOf ({ line, fields }: ParsedObject, isInArray: boolean): EntryFor
   if (!isConsul && !fields.has('create_revision') && !fields.has('mod_revision')) return 'plain'
   const [tool, format] = isConsul ? ['Consul', 'consul'] : ['etcd', 'etcd']
   throw new InvalidArgumentError(`Line ${line} looks like an entry of ${tool}, whose values are base64: ` +
-    `decode them with --format ${format}, or store them as they are with --format plain (option format)`)
+    shell`decode them with --format ${format}, or store them as they are with --format plain (option format)`)
 }
 
 /** `unit` is for a ttl without one. The result has a unit if `importEntries` would refuse the number. */
