@@ -80,7 +80,7 @@ describe('keys, versions and transactions', () => {
     await one.set('from', '10')
     const done = await one.txn(transfer)
     expect(done).toMatchObject({ succeeded: true, results: [{ type: 'set' }, { type: 'set' }, { type: 'get', row: { modRevision: done.revision } }] })
-    expect(await one.txn(transfer)).toMatchObject({ succeeded: false, results: [{ type: 'get', row: { version: 2 } }] })
+    expect(await one.txn(transfer)).toMatchObject({ succeeded: false, results: [{ type: 'get', row: { modRevision: done.revision } }] })
   })
 
   it('reads 5,000 keys in pages, in both directions, and deletes ranges', async () => {
@@ -101,9 +101,9 @@ describe('keys, versions and transactions', () => {
 
   it('`bounded` reads return recently confirmed data and its age', async () => {
     const [one] = clients as [Client]
-    await one.set('bounded', 'v')
+    const { revision } = await one.set('bounded', 'v')
     await one.get('bounded')
-    expect(await one.read('bounded', { consistency: 'bounded', maxAge: 60_000 })).toMatchObject({ row: { version: 1 } })
+    expect(await one.read('bounded', { consistency: 'bounded', maxAge: 60_000 })).toMatchObject({ row: { modRevision: revision } })
     expect((await one.read('bounded', { consistency: 'bounded', maxAge: 0 })).age).toBe(0)
   })
 })

@@ -97,7 +97,7 @@ describe('increments and ranges in transactions', () => {
       then: [{ type: 'set', key: 'r/c', value: 'c' }, { type: 'scan', prefix: 'r/', limit: 2 }, { type: 'count', prefix: 'r/' }]
     })
     const [, scan, count] = results
-    expect(scan.type === 'scan' && [scan.rows.map(row => [text(row.value), row.version]), scan.more]).toEqual([[['a', 1], ['b', 1]], true])
+    expect(scan.type === 'scan' && [scan.rows.map(row => text(row.value)), scan.more]).toEqual([['a', 'b'], true])
     expect(count).toEqual({ type: 'count', count: 3 })
   })
 })

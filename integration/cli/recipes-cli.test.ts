@@ -176,10 +176,11 @@ describe('raftmesh for keys', () => {
   it('writes only at a version, deletes by prefix, and runs transactions', async () => {
     await type(['set', NS, 'kv/a', '1', '--version', '0'])
     await expect(type(['set', NS, 'kv/a', '2', '--version', '0'])).rejects.toThrow(/version/)
-    await type(['set', NS, 'kv/a', '2', '--version', '1'])
-    expect(JSON.parse(await type(['get', NS, 'kv/a', '--meta', '--json']))).toMatchObject({ value: '2', version: 2 })
+    const { version } = JSON.parse(await type(['get', NS, 'kv/a', '--meta', '--json'])) as { version: number }
+    await type(['set', NS, 'kv/a', '2', '--version', String(version)])
+    expect(JSON.parse(await type(['get', NS, 'kv/a', '--meta', '--json']))).toMatchObject({ value: '2', version: version + 1 })
     const file = join(directory, 'txn.json')
-    await writeFile(file, JSON.stringify({ compare: [{ key: 'kv/a', version: 2 }], then: [{ type: 'set', key: 'kv/b', value: '3' }, { type: 'get', key: 'kv/b' }] }))
+    await writeFile(file, JSON.stringify({ compare: [{ key: 'kv/a', version: version + 1 }], then: [{ type: 'set', key: 'kv/b', value: '3' }, { type: 'get', key: 'kv/b' }] }))
     expect(JSON.parse(await type(['txn', NS, file, '--json']))).toMatchObject({ succeeded: true, results: [{ type: 'set' }, { type: 'get', key: 'kv/b', value: '3' }] })
     expect(await type(['del', NS, 'kv/', '--prefix'])).toMatch(/^deleted 2 keys/)
     await expect(type(['del', NS, '', '--prefix'])).rejects.toThrow(/needs the beginning/)

@@ -87,7 +87,7 @@ describe('keys', () => {
   it('are listed in pages', async () => {
     for (const n of [1, 2, 3]) await http.call(`/v1/kv/list/${n}`, { method: 'PUT', body: `v${n}` })
     const first = await http.json('/v1/kv?prefix=list/&limit=2&values=true')
-    expect(first).toMatchObject({ rows: [{ key: 'list/1', value: 'v1', version: 1 }, { key: 'list/2', value: 'v2' }], next: 'list/2' })
+    expect(first).toMatchObject({ rows: [{ key: 'list/1', value: 'v1', version: expect.any(Number) }, { key: 'list/2', value: 'v2' }], next: 'list/2' })
     const last = await http.json(`/v1/kv?prefix=list/&limit=2&after=${String(first['next'])}`)
     expect(last['rows']).toEqual([expect.not.objectContaining({ value: 'v3' })])
     expect(last).not.toHaveProperty('next')

@@ -96,6 +96,8 @@ describe('a backup', () => {
     expect(utf8((await copy.queue('jobs').pop())[0]?.value)).toBe('first')
     expect((await copy.policy()).roles).toMatchObject([{ peer: '*', role: 'read' }])
     expect((await copy.set('later', 'x')).revision).toBeGreaterThan(revision + 1_000_000)
+    await copy.set('row/0', 'x')
+    expect((await copy.read('row/0')).row?.version).toBeGreaterThan(1_000_000)
     // Others can join it.
     const second = await (await start('second', 0, [...nodes].slice(1))).join('/raft/copy', { preset: 'local', bootstrap: { mode: 'join' } })
     await until(second, () => second.members().length === 2)
@@ -216,6 +218,7 @@ describe('a group of which two of three nodes are destroyed', { timeout: 280_000
     expect(utf8(await successor.get('before', soon()))).toBe('kept')
     expect((await successor.policy()).roles).toMatchObject([{ peer: '*', role: 'read' }])
     expect((await successor.set('after', 'new')).revision).toBeGreaterThan(token + 1_000_000)
+    expect((await successor.read('after')).row?.version).toBeGreaterThan(1_000_000)
 
     // They come back with their old disks, and could go on without the third.
     const returned = await Promise.all(names.slice(1).map(async (name, i) => await start(name, port + i + 1, [again])))

@@ -6,6 +6,7 @@ import { TooManyItemsError } from '../machine/kv/commands/kv-bytes.js'
 import { numberedKey } from '../recipes/shared/names.js'
 import { needsTime, tellUses } from '../machine/kv/definitions/kv-command.js'
 import { operationOf } from '../machine/kv/definitions/operations.js'
+import { appendedBytes } from '../machine/kv/rules/appended-keys.js'
 import { CLOCK_ROWS } from '../machine/kv/rules/clock.js'
 import { MAX_TXN_QUEUES } from '../machine/kv/commands/queue-codec.js'
 import type { LimitOptions } from './api.js'
@@ -77,9 +78,6 @@ function decode (command: Uint8Array, { batch }: Limits): KvCommand {
   }
 }
 
-/** Bytes that `append` adds to its prefix: the revision (8) and the position of the operation (2). */
-const APPENDED = 10
-
 /** Checks what a command uses against the limits. */
 class SizeChecks implements Uses {
   constructor (private readonly limits: Limits) {}
@@ -110,7 +108,7 @@ class SizeChecks implements Uses {
 
   appendsTo (prefix: Uint8Array): void {
     checkNotOfClock(prefix)
-    const most = this.limits.key - APPENDED
+    const most = this.limits.key - appendedBytes(prefix)
     if (prefix.byteLength <= most) return
     throw new TooLargeError(`The prefix has ${prefix.byteLength} bytes, at most ${most} are allowed (limits.key)`)
   }

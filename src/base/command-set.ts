@@ -32,6 +32,7 @@ export const COMMAND_SET = 15
 
 /** The first command set that has each of these features. */
 export const NEEDED_SETS = {
+  keyFloors: 15,
   marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5, shownTokens: 5,
   dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, cronRewind: 6, importedIds: 6,
   followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10,

@@ -65,7 +65,7 @@ export const rowSchema = z.object({
   ...bytesSchema('value', 'The value'),
   createRevision: z.int().describe('Revision of the write that created the key'),
   modRevision: z.int().describe('Revision of the last write. It is also the ETag'),
-  version: z.int().describe('Number of writes since the key was created'),
+  version: z.int().describe('Rises with each write, and never repeats for this key'),
   lease: z.int().describe('Id of the lease that the key is deleted with; 0 for none'),
   ttl: z.int().optional().describe('Only in a list with "ttls": the ms that the key has left, if it has a ttl')
 })

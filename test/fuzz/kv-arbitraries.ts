@@ -90,6 +90,8 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ type: type('raise'), revision: count }),
   fc.record({ type: type('raise'), revision: count, absorbed: fc.constant(true as const) }),
   fc.record({ type: type('raise'), revision: count, sequences: fc.constant(true as const) }),
+  fc.record({ type: type('jump-versions'), above: count }),
+  fc.record({ type: type('rewrite'), key }),
   fc.record({ type: type('require'), version: count }),
   fc.record({
     type: type('import'),

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeKvResult } from '../../src/machine/kv/definitions/kv-result.js'
 import { attachedKey, decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
+import { FLOORS_KEY } from '../../src/machine/kv/rules/key-floors.js'
 import { QUOTA_KEY, quotaAt } from '../../src/machine/kv/rules/quota-record.js'
 import { byteString } from '../../src/base/bytes.js'
 import { random } from '../storage/support.js'
@@ -19,7 +20,7 @@ function expectSound ({ tables }: MemoryView): void {
     const id = leaseIdOf(new Uint8Array(Buffer.from(name, 'latin1')))
     expect(decodeLease(record).keys, `keys of lease ${id}`).toBe([...tables.row.values()].filter(row => row.lease === id).length)
   }
-  for (const name of tables.answer.keys()) expect(name === byteString(QUOTA_KEY) || tables.lease.has(name.slice(0, 8)), 'each result has a lease').toBe(true)
+  for (const name of tables.answer.keys()) expect(name === byteString(QUOTA_KEY) || name === byteString(FLOORS_KEY) || tables.lease.has(name.slice(0, 8)), 'each result has a lease').toBe(true)
 }
 
 const sorted = (rows: Iterable<KvRow>): KvRow[] => [...rows].sort((a, b) => byteString(a.key) < byteString(b.key) ? -1 : 1)

@@ -8,6 +8,8 @@ interface State {
   /** The lease that each claim of a ticket got last. It may have ended since. */
   claims: Map<string, number>
   compacted: number
+  /** The highest version of a deleted key of a program. */
+  deleted: number
   limits: QuotaLimits
   /** For each lease: the stored results by number, and the number up to which they were acknowledged. */
   sessions: Map<number, { floor: number, secret: string, answers: Map<number, KvResult> }>
@@ -40,7 +42,7 @@ export class KvModel {
   last = 0
   revision = 0
   touched = false
-  state: State = { rows: new Map(), leases: new Map(), claims: new Map(), compacted: 0, limits: {}, sessions: new Map() }
+  state: State = { rows: new Map(), leases: new Map(), claims: new Map(), compacted: 0, deleted: 0, limits: {}, sessions: new Map() }
 
   apply (command: ModelCommand): KvResult {
     this.revision = this.last + 1
@@ -176,7 +178,8 @@ export class KvModel {
         const tail = Buffer.alloc(10)
         tail.writeBigUInt64BE(BigInt(this.revision))
         tail.writeUInt16BE(place, 8)
-        const key = new Uint8Array([...op.prefix, ...tail])
+        const text = Buffer.from(`${String(this.revision).padStart(16, '0')}-${String(place).padStart(5, '0')}`)
+        const key = new Uint8Array([...op.prefix, ...op.prefix[0] === 0 ? tail : text])
         this.#put(key, op.value, op.lease)
         return { type: 'append', key }
       }
@@ -209,19 +212,21 @@ export class KvModel {
   #put (key: Uint8Array, value: Uint8Array, lease = 0): void {
     if (lease !== 0 && !this.state.leases.has(lease)) throw new Refusal('no-such-lease')
     const before = this.state.rows.get(byteString(key))
-    const row = { key, value, createRevision: before?.createRevision ?? this.revision, modRevision: this.revision, version: (before?.version ?? 0) + 1, lease, modTime: 0 }
+    const version = (before?.version ?? (key[0] === 0 ? 0 : this.state.deleted)) + 1
+    const row = { key, value, createRevision: before?.createRevision ?? this.revision, modRevision: this.revision, version, lease, modTime: 0 }
     this.state.rows.set(byteString(key), row)
     this.touched = true
   }
 
   #delete (name: string): boolean {
+    if (name[0] !== '\0') this.state.deleted = Math.max(this.state.deleted, this.state.rows.get(name)?.version ?? 0)
     const existed = this.state.rows.delete(name)
     this.touched ||= existed
     return existed
   }
 
   #revoke (lease: number): boolean {
-    for (const [name, row] of this.state.rows) if (row.lease === lease) this.state.rows.delete(name)
+    for (const [name, row] of this.state.rows) if (row.lease === lease) this.#delete(name)
     this.touched ||= this.state.leases.has(lease)
     this.state.sessions.delete(lease)
     return this.state.leases.delete(lease)

@@ -2,6 +2,7 @@ import { finishSteps } from '../../src/base/async/steps.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { decodeKvResult } from '../../src/machine/kv/definitions/kv-result.js'
 import { encodeKvCommand, runEncoded } from '../../src/machine/kv/definitions/kv-command.js'
+import { decodeFloors, FLOORS_KEY, floorsAtUpgrade } from '../../src/machine/kv/rules/key-floors.js'
 import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
 import { QUOTA_KEY } from '../../src/machine/kv/rules/quota-record.js'
 import { byteString } from '../../src/base/bytes.js'
@@ -27,6 +28,8 @@ export class MemoryView implements View {
   constructor (readonly look: () => void = () => {}) {}
 
   get hasQuota (): boolean { return this.tables.answer.has(byteString(QUOTA_KEY)) }
+
+  get floors (): View['floors'] { return decodeFloors(this.tables.answer.get(byteString(FLOORS_KEY))) }
 
   valueBytes (key: Uint8Array): number | undefined { return this.row(key)?.value.length }
 
@@ -169,6 +172,13 @@ export class MemoryKv {
   constructor (view = new MemoryView()) { this.view = view }
 
   get revision (): number { return this.view.revision }
+
+  /** Changes the command set, as the entry of a configuration does. */
+  configure (commandSet: number): void {
+    const floors = floorsAtUpgrade(this.commandSet, commandSet, this.revision)
+    if (floors !== undefined) this.view.putRecord('answer', FLOORS_KEY, floors)
+    this.commandSet = commandSet
+  }
 
   apply (command: KvCommand | Uint8Array, time = 0): Applied {
     const bytes = command instanceof Uint8Array ? command : encodeKvCommand(command)

@@ -18,6 +18,8 @@ const noAllowance = { bytes: 0, take: () => false }
 async function open (store: MemoryOrderedStore, options: Partial<KvMachineOptions> = {}): Promise<KvMachine> {
   const machine = new KvMachine({ store, namespace: NAMESPACE, clock: new ManualTimers(), ...options })
   await machine.open()
+  // The counts and the digest below are those of a state without the record of the floors.
+  machine.setCommandSet(14)
   return machine
 }
 

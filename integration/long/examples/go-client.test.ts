@@ -181,8 +181,8 @@ describe('the client in Go, with a group of three that has a key', () => {
     if (change === 'transfer') expect(unknown).toEqual([])
     // Each acknowledged write has its revision, and no write has happened twice.
     const stored = new Map<string, number>()
-    for await (const { key, modRevision, version } of kv.rows({ prefix: `${change}/` })) {
-      expect(version).toBe(1)
+    for await (const { key, modRevision, createRevision } of kv.rows({ prefix: `${change}/` })) {
+      expect(createRevision).toBe(modRevision)
       stored.set(Buffer.from(key).toString(), modRevision)
     }
     for (const [i, { revision }] of results.entries()) {

@@ -16,7 +16,7 @@ import { ApplyRun, openEntry, takePart, YIELD } from './apply-run.js'
 import { AppliedContext } from './commands/applied-change.js'
 import { encodeBundle } from './commands/bundle.js'
 import { startCommand } from './definitions/kv-command.js'
-import { BufferedView, RangeNotLoaded } from './rows/buffered-view.js'
+import { BufferedView, FLOORS_NAME, RangeNotLoaded } from './rows/buffered-view.js'
 import { ChangeList } from './history/change-list.js'
 import { cellName, isDeleted } from './rows/overlay.js'
 import { History, selectChanges } from './history/history.js'
@@ -32,6 +32,7 @@ import { RunningFingerprint } from './rows/running-fingerprint.js'
 import { hashKey } from './rows/hashes.js'
 import { decodeFingerprint, decodeMeta } from './rows/kv-rows.js'
 import { ABSORBED_KEY, decodeAbsorbed } from './rules/absorbed-revision.js'
+import { decodeFloors, FLOORS_KEY, floorsAtUpgrade } from './rules/key-floors.js'
 import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
 import { quotaBudget } from './quota-budget.js'
@@ -62,7 +63,7 @@ import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Region } from './rows/name-index.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
-import type { KvRow, QuotaRecord } from './commands/kv-types.js'
+import type { KeyFloors, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, NamedCell, Overlay, TableSpan } from './rows/overlay.js'
 import type {
   HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, RestoreChecks
@@ -145,6 +146,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** The record of the quota. */
   #quota: Uint8Array | undefined
   #absorbedRevision = 0
+  #floors = decodeFloors(undefined)
 
   constructor (options: KvMachineOptions) {
     this.#store = options.store
@@ -258,6 +260,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #loadRecords (): void {
     this.#quota = this.cell(QUOTA_NAME, 'answer', QUOTA_KEY)?.value
     this.#absorbedRevision = decodeAbsorbed(this.cell(ABSORBED_NAME, 'answer', ABSORBED_KEY)?.value)
+    this.#floors = decodeFloors(this.cell(FLOORS_NAME, 'answer', FLOORS_KEY)?.value)
   }
 
   async #loadLeases (): Promise<void> {
@@ -346,7 +349,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (index !== this.#applied + 1) throw new Error(`Cannot apply entry ${index} of ${this.#namespace} after entry ${this.#applied}`)
     this.#incomplete = index
     if (entry.kind === 'config' && this.#commandSet < COMMAND_SET) {
+      const before = this.#commandSet
       this.#commandSet = commandSetOf(decodeConfiguration(entry.data))
+      const value = floorsAtUpgrade(before, this.#commandSet, this.#revision)
+      if (value !== undefined) this.#setCell(FLOORS_NAME, { table: 'answer', key: FLOORS_KEY, value }, undefined)
       if (this.needsQuotaCount) this.#observers.noteNewQuota()
     }
     return openEntry(entry)
@@ -439,6 +445,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     else this.#buffer.newest.set(name, cell)
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
     else if (cell.table === 'answer' && name === ABSORBED_NAME) this.#absorbedRevision = decodeAbsorbed(cell.value)
+    else if (cell.table === 'answer' && name === FLOORS_NAME) this.#floors = decodeFloors(cell.value)
     else if (cell.table === 'answer' && name === QUOTA_NAME) {
       if (this.#quota === undefined) this.#observers.noteNewQuota()
       this.#observers.noteChangedQuota()
@@ -551,6 +558,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   // The state that the views of commands read.
 
   get hasQuota (): boolean { return this.#quota !== undefined }
+
+  get floors (): KeyFloors { return this.#floors }
 
   get leaseCount (): number { return this.#leases.ttls.size }
 

@@ -1,6 +1,8 @@
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
+import { equalBytes } from '../../base/bytes.js'
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
+import { hasUniqueVersions } from '../../machine/kv/rules/key-floors.js'
 import { isConflict, planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
@@ -63,6 +65,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
       const result = await run(propose, planSequences(source, progress, sequences))
       if (!result.ok) throw refused(source, result.reason)
     }
+    if (hasSet(ports, NEEDED_SETS.keyFloors)) await rewriteAmbiguous(ports, rows)
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)
@@ -78,6 +81,22 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const isDone = result.ok && result.type === 'counted' && result.count === 1
     maxRows = isDone ? MAX_ROWS : Math.max(1, Math.floor(rows.length / 2))
   }
+}
+
+/** Makes the next version of each key higher than `above`. Call it before the import, whose keys must not repeat their old versions. */
+export async function jumpVersions ({ propose }: Pick<ImporterPorts, 'propose'>, above: number): Promise<void> {
+  await run(propose, { type: 'jump-versions', above })
+}
+
+/** Gives a key of this group its next version, if the other group has had the present one for a value that may differ. */
+async function rewriteAmbiguous ({ own, propose }: ImporterPorts, rows: readonly KvRow[]): Promise<void> {
+  const commands: Uint8Array[] = []
+  for (const { key, value, version } of rows) {
+    const here = hasUniqueVersions(key) ? await own(key) : undefined
+    if (here === undefined || here.version > version || (here.version === version && equalBytes(here.value, value))) continue
+    commands.push(encodeKvCommand({ type: 'rewrite', key }))
+  }
+  if (commands.length > 0) await propose(commands)
 }
 
 /**

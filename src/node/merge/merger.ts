@@ -9,7 +9,8 @@ import {
 } from '../../lineage/facts.js'
 import { emptyRecord, isRemoved } from '../../formation/index.js'
 import { respondToClaim } from '../../lineage/claims.js'
-import { adoptQuota, findConflict, importState, raiseRevision } from './importer.js'
+import { adoptQuota, findConflict, importState, jumpVersions, raiseRevision } from './importer.js'
+import { POSITIONS, startAbove } from '../restore/restored-group.js'
 import { SplitWait } from './split-wait.js'
 import { showKey } from '../../api/validate.js'
 import { OtherGroupReader } from './other-group-reader.js'
@@ -334,6 +335,12 @@ export class Merger {
   async #import (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
     const propose: ImporterPorts['propose'] = async commands => await group.propose(commands.map(this.init.stamp), { signal })
     const has = (needed: number): boolean => commandSetOf(group.status().configuration) >= needed
+    const last = await this.#reader.lastRevision(other, signal)
+    // A group without a write has shown no versions.
+    if (has(NEEDED_SETS.keyFloors) && last > 0) {
+      const now = this.init.clock.wall()
+      await jumpVersions({ propose }, startAbove(last, now, POSITIONS, now))
+    }
     await importState({
       commandSet: commandSetOf(group.status().configuration),
       wall: has(NEEDED_SETS.dates) ? undefined : () => this.init.clock.wall(),
@@ -345,8 +352,7 @@ export class Merger {
       const limits = await this.#reader.quota(other, signal)
       if (limits !== undefined && !this.init.hasQuota()) await adoptQuota({ propose }, limits)
     }
-    const last = await this.#reader.lastRevision(other, signal)
-    await raiseRevision({ propose }, last, has(NEEDED_SETS.absorbedRevisions))
+    await raiseRevision({ propose }, await this.#reader.lastRevision(other, signal), has(NEEDED_SETS.absorbedRevisions))
   }
 
   #report (step: Step, clusterId: string, detail = STEP_TEXTS[step]): void {

@@ -72,7 +72,7 @@ describe('jobs', () => {
       if (type === 'row' && looks.push(type) === 1) world.group.apply(encode(toDeleteRange({ prefix: '\0cron/' })))
       return false
     }
-    expect(await world.run(client.cron.add(job(), { ifExists: 'keep' }))).toMatchObject({ paused: false, version: 1 })
+    expect(await world.run(client.cron.add(job(), { ifExists: 'keep' }))).toMatchObject({ paused: false, version: 3 })
     expect(looks).not.toEqual([])
   })
 

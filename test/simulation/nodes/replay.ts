@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { decodeBundle, isBundle } from '../../../src/machine/kv/commands/bundle.js'
 import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv/definitions/kv-command.js'
 import { byteString } from '../../../src/base/bytes.js'
-import { commandSetOf } from '../../../src/base/command-set.js'
+import { commandSetOf, NEEDED_SETS } from '../../../src/base/command-set.js'
 import { decodeConfiguration } from '../../../src/raft/configuration.js'
 import { Known } from './known.js'
 import { MemoryKv } from '../../machine/memory-view.js'
@@ -21,6 +21,8 @@ export class LogReplay {
   readonly applied: Known
   /** Index of the last entry that was replayed. */
   index = 0
+  /** The last revision at which a new key may repeat a version, because the group had an older command set. */
+  repeatsUpTo = 0
   private readonly kv = new MemoryKv()
   private readonly rows = new Map<string, Array<{ readonly revision: number, readonly row: KvRow | undefined }>>()
 
@@ -38,10 +40,11 @@ export class LogReplay {
   run (entry: Entry, after: (step: Step) => void): void {
     if (entry.index !== this.index + 1) throw new Error(`entry ${entry.index} cannot be run after ${this.index}`)
     this.index = entry.index
-    if (entry.kind === 'config') this.kv.commandSet = commandSetOf(decodeConfiguration(entry.data))
+    if (entry.kind === 'config') this.kv.configure(commandSetOf(decodeConfiguration(entry.data)))
     for (const bytes of commandsOf(entry)) {
       const command = decoded(bytes)
       const step = { ...this.kv.apply(bytes, entry.time), command }
+      if (this.kv.commandSet < NEEDED_SETS.keyFloors) this.repeatsUpTo = step.revision
       if (step.isNew) this.steps.set(step.revision, step)
       for (const event of step.changes) this.note(step.revision, event)
       after(step)

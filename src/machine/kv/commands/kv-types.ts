@@ -15,7 +15,7 @@ export interface KvRow {
   readonly createRevision: number
   /** Revision of the last write. */
   readonly modRevision: number
-  /** Number of writes since the key was created, from 1. */
+  /** Rises with each write. See rules/key-floors.ts for where it begins, and when it jumps. */
   readonly version: number
   /** The lease that the key is attached to, or 0. The key is deleted when that lease ends. */
   readonly lease: number
@@ -54,7 +54,7 @@ export type TxnOp = KvOp | QueueOp
   | { readonly type: 'scan', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number, readonly withoutValues?: boolean }
   /** Counts the keys of a range, up to `limit`. It has the same limits as `delete-range`. */
   | { readonly type: 'count', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit?: number }
-  /** Puts the value under a new key: `prefix`, revision (8 bytes, big-endian), position of the operation in the command (2 bytes). */
+  /** Puts the value under a new key that begins with `prefix`. See rules/appended-keys.ts. */
   | { readonly type: 'append', readonly prefix: Uint8Array, readonly value: Uint8Array, readonly lease?: number }
 
 export type CompareTarget = 'version' | 'create' | 'mod' | 'lease'
@@ -108,8 +108,13 @@ export type KvCommand = KvOp
    * Raises the revision of the group to `revision`, and compacts the history up to there. It never lowers either. This is for a group that
    * takes over the state of another one, whose revisions must not be used twice. With `sequences`, all queues also skip the sequences
    * below `revision`. With `absorbed` instead, the state remembers that the other group may have used all lease ids below `revision`.
+   * From set 15 on, `sequences` also makes the versions of all keys jump. Without either field, new keys begin above `revision`.
    */
   | { readonly type: 'raise', readonly revision: number, readonly sequences?: true, readonly absorbed?: true }
+  /** Makes the next version of each key higher than `above`. A merge begins with it. */
+  | { readonly type: 'jump-versions', readonly above: number }
+  /** Gives a key its next version, if it exists. It keeps its value, time, lease and expiry. */
+  | { readonly type: 'rewrite', readonly key: Uint8Array }
   /**
    * Says that the commands after it need at least this version of the command set. A member with an older one stops at it, because it would
    * refuse commands that the others carry out.
@@ -382,9 +387,19 @@ export { MAX_KEY_TTL } from '../../../base/size-limits.js'
 
 /**
  * Tables other than the rows. Their keys are: the id of a lease; lease and key of an attached row; lease and sequence of a session's
- * result. They sort as bytes. The table `answer` also has the records of rules/quota-record.ts and rules/sequence-floor.ts.
+ * result. They sort as bytes. The table `answer` also has the records of the quota and the floors, under the lease 0.
  */
 export type RecordTable = 'lease' | 'attached' | 'answer'
+
+/** The numbers that keep the versions and the appended keys of programs from repeating. All are 0 before command set 15. */
+export interface KeyFloors {
+  /** The highest version that a deleted key has had. A new key begins above it. */
+  readonly deleted: number
+  /** Another group may have used the versions up to here, before a restore, a recovery or a merge. Each write goes above it. */
+  readonly jumped: number
+  /** The highest number in an appended key that was ahead of the revision. */
+  readonly appended: number
+}
 
 /**
  * The state as one command sees and changes it. Nothing waits here: if a range is not in memory, the view throws. The machine then loads
@@ -416,6 +431,8 @@ export interface View {
   attempt: (run: () => Work<KvResult>) => Work<KvResult>
   /** Whether the namespace had a quota before this command. It needs no read. */
   readonly hasQuota: boolean
+  /** The floors, with the changes of this command. They need no read. */
+  readonly floors: KeyFloors
   /** Growth that counts as usage, but for which the quota does not refuse this command. Rules add to it. Undefined without a quota. */
   readonly excused?: { bytes: number, keys: number }
   /** Number of all leases. */

@@ -42,6 +42,7 @@ function endedBy (command: KvCommand): readonly LeaseName[] {
     case 'import': return endedBy(command.txn)
     case 'session': case 'owned': case 'stamped': return endedByEncoded(command.command)
     case 'put': case 'delete': case 'batch': case 'grant': case 'line-join': case 'tick': case 'date-tick': case 'compact': case 'raise':
+    case 'jump-versions': case 'rewrite':
     case 'require': case 'quota-set': case 'quota-count': case 'queue-push': case 'queue-take': case 'queue-keep': case 'queue-progress':
     case 'queue-prune': case 'queue-erase': case 'queue-redrive': case 'queue-configure': case 'queue-discard': case 'queue-limit':
     case 'queue-delete': case 'queue-remove': case 'queue-retry': case 'shared-tick': case 'queue-dead-rules': case 'queue-promote':

@@ -9,7 +9,7 @@ import { runPut } from '../rules/expiry.js'
 import { adoptQueueId, adoptQueueSetting, adoptSequences } from '../rules/queue.js'
 import { hasTies } from '../rules/queue-link-rows.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
-import { deleteKey, written } from '../rules/write-row.js'
+import { runDelete, written } from '../rules/write-row.js'
 import { factOf, noLeases, ONE_ITEM, readersByTag, readTagged } from './definition.js'
 import { operationOf, OPERATIONS } from './operations.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
@@ -57,7 +57,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
     write: (out, { key }) => out.byte(DELETE).raw(key),
     read: { [DELETE]: input => ({ type: 'delete', key: input.filled(input.rest()) }) },
     run: (view, { key }, context) => {
-      deleteKey(view, key)
+      runDelete(view, key, context)
       return written(context)
     }
   },

@@ -6,7 +6,7 @@ import { readResult, resultTakesSpace, writeResult } from '../commands/result-co
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
 import { increment } from '../rules/increment.js'
 import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
-import { deleteKey } from '../rules/write-row.js'
+import { runDelete } from '../rules/write-row.js'
 import { ITEM_WORK, RANGE_WORK } from './definition.js'
 import type { Input } from '../commands/kv-bytes.js'
 import type { OpOf, TxnOp, TxnOpResult } from '../commands/kv-types.js'
@@ -46,7 +46,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     write: (out, { key }) => out.byte(2).bytes(key),
     read: { 2: input => ({ type: 'delete', key: input.key() }) },
     result: DELETED,
-    run: ({ view }, { key }) => ({ type: 'delete', deleted: deleteKey(view, key) ? 1 : 0 })
+    run: ({ view, context }, { key }) => ({ type: 'delete', deleted: runDelete(view, key, context) ? 1 : 0 })
   },
   get: {
     set: 1, needsTime: false, takesSpace: false, attachesLease: false, work: 1,

@@ -1,9 +1,11 @@
 import { hex } from '../../../base/bytes.js'
-import { checkCommandSet, NEEDED_SETS } from '../../../base/command-set.js'
+import { checkCommandSet, hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { CLAIM_BYTES, MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_TIME } from '../commands/kv-types.js'
 import { readLimits, writeLimits } from '../commands/quota-codec.js'
 import { readLease, writeClaim } from '../commands/txn-codec.js'
 import { raiseAbsorbed } from '../rules/absorbed-revision.js'
+import { rewriteKey } from '../rules/expiry.js'
+import { jumpVersions, raiseKeyFloor } from '../rules/key-floors.js'
 import { grant } from '../rules/leases.js'
 import { cancelTicket, joinWaitQueue } from '../rules/wait-queue.js'
 import { countForQuota, setQuota } from '../rules/quota.js'
@@ -17,7 +19,7 @@ import type { Input } from '../commands/kv-bytes.js'
 import type { CommandContext, CommandOf, KvCommand, KvResult, WaitQueueCommand, QuotaCommand, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Uses } from './definition.js'
 
-type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'shared-tick' | 'compact' | 'raise' | 'require'
+type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'shared-tick' | 'compact' | 'raise' | 'jump-versions' | 'rewrite' | 'require'
   | (WaitQueueCommand | QuotaCommand)['type']
 
 /** The facts of a command that stores none of a program's data. */
@@ -120,8 +122,31 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: (view, { revision, sequences, absorbed }, context) => {
       if (absorbed === true) raiseAbsorbed(view, revision - 1)
       if (sequences === true) raiseFloor(view, revision, revision)
+      if (hasSet(context, NEEDED_SETS.keyFloors)) {
+        if (sequences === true) jumpVersions(view, revision)
+        // A migration has replayed deletions with the oldest rules.
+        else if (absorbed !== true) raiseKeyFloor(view, 'deleted', revision)
+      }
       view.revision = Math.max(view.revision, revision)
       return compact(view, revision, context)
+    }
+  },
+  'jump-versions': {
+    ...UPKEEP, set: NEEDED_SETS.keyFloors, checksFirst: true, uses: importsState, load: ONE_ITEM,
+    write: (out, { above }) => out.byte(112).number(above),
+    read: { 112: input => ({ type: 'jump-versions', above: input.number() }) },
+    run: (view, { above }, context) => {
+      jumpVersions(view, above)
+      return written(context)
+    }
+  },
+  rewrite: {
+    ...UPKEEP, set: NEEDED_SETS.keyFloors, checksFirst: true, uses: importsState, load: ONE_ITEM,
+    write: (out, { key }) => out.byte(113).bytes(key),
+    read: { 113: input => ({ type: 'rewrite', key: input.key() }) },
+    run: (view, { key }, context) => {
+      rewriteKey(view, key, context)
+      return written(context)
     }
   },
   require: {

@@ -1,9 +1,12 @@
 import { andThen, mayPauseAt } from '../../../base/async/steps.js'
 import { AppliedChange, DeleteEvent, PutEvent } from '../commands/applied-change.js'
+import { decodeFloors, FLOORS_KEY } from '../rules/key-floors.js'
 import { isDeleted, cellName } from './overlay.js'
 import type { Steps, Work } from '../../../base/async/steps.js'
 import type { Cell, NamedCell, TableSpan } from './overlay.js'
-import type { KvChange, KvEvent, KvResult, KvRow, RecordTable, View } from '../commands/kv-types.js'
+import type { KeyFloors, KvChange, KvEvent, KvResult, KvRow, RecordTable, View } from '../commands/kv-types.js'
+
+export const FLOORS_NAME = cellName('answer', FLOORS_KEY)
 
 /** A request for the cells of a span, in order: at least `atLeast` of them, or all there are. */
 export interface RangeRequest extends TableSpan { readonly atLeast: number, readonly withoutValues?: boolean }
@@ -44,6 +47,7 @@ function rangeName ({ table, from, to, withoutValues }: RangeRequest): string {
 /** The state before a command. */
 export interface BaseState {
   readonly hasQuota: boolean
+  readonly floors: KeyFloors
   readonly leaseCount: number
   leasesOf: (owner: string) => number
   leaseOfClaim: (claim: string) => number | undefined
@@ -102,6 +106,11 @@ export class BufferedView implements View {
   }
 
   get hasQuota (): boolean { return this.#base.hasQuota }
+
+  get floors (): KeyFloors {
+    const own = this.#cells.get(FLOORS_NAME)
+    return own === undefined ? this.#base.floors : decodeFloors(own.value)
+  }
 
   get leases (): number { return this.#leases }
 

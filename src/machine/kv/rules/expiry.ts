@@ -1,8 +1,9 @@
 import { concat } from '../../../base/bytes.js'
 import { u64 } from '../../../base/codec.js'
 import { MAX_KEY_TTL } from '../commands/kv-types.js'
+import { noteIfAppended } from './appended-keys.js'
 import { clockRow, dueIn, DueKind, readTime, schedule, unschedule } from './clock.js'
-import { deleteKey, putKey } from './write-row.js'
+import { deleteKey, putKey, runDelete } from './write-row.js'
 import type { DueHandler } from './clock.js'
 import type { CommandContext, KvOp, KvRow, RefusalReason, View } from '../commands/kv-types.js'
 
@@ -55,18 +56,29 @@ export function dropStaleExpiry (view: View, key: Uint8Array, context: CommandCo
 
 /** Runs a program's put, which may have a ttl. Returns the reason if it is refused; nothing is changed then. */
 export function runPut (view: View, put: Extract<KvOp, { type: 'put' }>, context: CommandContext): RefusalReason | undefined {
-  if (context.stamp === undefined) return put.ttl === undefined ? putKey(view, put, context) : 'malformed'
+  if (context.stamp === undefined && put.ttl !== undefined) return 'malformed'
   const refusal = putKey(view, put, context)
+  if (refusal === undefined) noteIfAppended(view, put.key, context)
+  if (context.stamp === undefined) return refusal
   // Also without a ttl, because an earlier operation of this command may have set one under the same revision.
   if (refusal === undefined) setDueTime(view, put.key, put.ttl === undefined ? undefined : dueIn(view, context, put.ttl), context)
   return refusal
 }
 
+/** Writes a key again as it is, so that it gets its next version. */
+export function rewriteKey (view: View, key: Uint8Array, context: CommandContext): void {
+  const row = view.row(key)
+  if (row === undefined) return
+  const due = dueTimeOf(view, row)
+  putKey(view, row, { ...context, time: row.modTime })
+  setDueTime(view, key, due, context)
+}
+
 /** Deletes a key whose time is over, unless it was written again. */
-export const expireKey: DueHandler = (view, { due, subject: key }) => {
+export const expireKey: DueHandler = (view, { due, subject: key }, context) => {
   const expiry = expiryOf(view, key)
   if (expiry?.due !== due) return 0
   deleteKey(view, expiryKey(key))
-  if (key.length > 0 && view.rowMetadata(key)?.modRevision === expiry.modRevision) deleteKey(view, key)
+  if (key.length > 0 && view.rowMetadata(key)?.modRevision === expiry.modRevision) runDelete(view, key, context)
   return 2 * key.length
 }

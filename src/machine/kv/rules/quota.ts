@@ -162,6 +162,7 @@ class MeteredView implements View {
   constructor (private readonly view: View) {}
 
   get hasQuota (): boolean { return this.view.hasQuota }
+  get floors (): View['floors'] { return this.view.floors }
   get leases (): number { return this.view.leases }
   get writes (): number { return this.view.writes }
   get compacted (): number { return this.view.compacted }

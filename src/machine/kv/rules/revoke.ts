@@ -1,6 +1,7 @@
 import { mayPauseAt } from '../../../base/async/steps.js'
 import { prefixEnd } from '../../../base/bytes.js'
 import { MAX_LEASE_KEYS } from '../commands/kv-types.js'
+import { noteDeleted } from './key-floors.js'
 import { deleteLease, keyOfAttached, leaseAt, leaseKey } from './leases.js'
 import { holderOfLease, queueLeaseEnded } from './queue.js'
 import { answerCount } from './sessions.js'
@@ -21,6 +22,7 @@ function * endLease (view: View, id: number, context: CommandContext, noted: boo
     if (mayPauseAt(i)) yield
     view.deleteRecord('attached', at)
     const row = view.row(keyOfAttached(at))
+    if (row !== undefined) noteDeleted(view, row.key, row.version, context)
     if (row !== undefined && !queueLeaseEnded(view, row, context, unblocked, take)) view.deleteRow(row.key)
   }
   return true

@@ -1,12 +1,12 @@
 import { isSteps, mayPauseAt } from '../../../base/async/steps.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
-import { concat, equalBytes } from '../../../base/bytes.js'
-import { u64 } from '../../../base/codec.js'
+import { equalBytes } from '../../../base/bytes.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
+import { takeAppendedKey } from './appended-keys.js'
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
 import { QueueOperations } from './queue.js'
-import { deleteKey, dropRow, putKey } from './write-row.js'
+import { deleteFound, putKey, runDelete } from './write-row.js'
 import type { Steps, Work } from '../../../base/async/steps.js'
 import type {
   CommandContext, Compare, KvOp, KvResult, KvRow, OpOf, OutcomeOf, RefusalReason, TxnCommand, TxnOp, TxnOpResult, View
@@ -23,7 +23,7 @@ export function * batchSteps (view: View, ops: readonly KvOp[], context: Command
   for (let i = 0; i < ops.length; i++) {
     if (mayPauseAt(i)) yield
     const op = ops[i]
-    if (op.type === 'delete') deleteKey(view, op.key)
+    if (op.type === 'delete') runDelete(view, op.key, context)
     else {
       const reason = runPut(view, op, context)
       if (reason !== undefined) return { ok: false, reason }
@@ -126,7 +126,7 @@ export class TxnRun {
   }
 
   append ({ prefix, value, lease }: OpOf<'append'>): OutcomeOf<'append'> {
-    const key = concat(prefix, u64(this.context.revision), Uint8Array.of(this.position >>> 8, this.position & 0xff))
+    const key = takeAppendedKey(this.view, prefix, this.position, this.context)
     return putKey(this.view, { key, value, lease }, this.context) ?? { type: 'append', key }
   }
 
@@ -151,9 +151,9 @@ export class TxnRun {
   * deleteRange (op: OpOf<'delete-range'>): Steps<OutcomeOf<'delete'>> {
     const rows = this.#range(op)
     if (typeof rows === 'string') return rows
-    for (const [i, { key, lease }] of rows.entries()) {
+    for (const [i, row] of rows.entries()) {
       if (mayPauseAt(i)) yield
-      dropRow(this.view, key, lease)
+      deleteFound(this.view, row.key, row, this.context)
     }
     return { type: 'delete', deleted: rows.length }
   }

@@ -1,6 +1,7 @@
 import { WrittenRow } from '../commands/applied-change.js'
+import { noteDeleted, versionBase } from './key-floors.js'
 import { attach, detach } from './leases.js'
-import type { CommandContext, KvOp, KvResult, RefusalReason, View } from '../commands/kv-types.js'
+import type { CommandContext, KvOp, KvResult, KvRow, RefusalReason, View } from '../commands/kv-types.js'
 
 /** Writes a key. Returns the reason if it is refused; nothing is changed then. `writes`: by how much its version rises. */
 export function putKey (
@@ -14,11 +15,24 @@ export function putKey (
     if (held !== 0) detach(view, held, key)
   }
   const { createRevision, version } = before ?? { createRevision: revision, version: 0 }
-  view.putRow(new WrittenRow(key, value, createRevision, revision, version + writes, lease, time))
+  view.putRow(new WrittenRow(key, value, createRevision, revision, versionBase(view, key, version) + writes, lease, time))
   return undefined
 }
 
-/** Deletes a key. Returns whether it existed. */
+/** Runs a program's delete, or the expiry of its key. Returns whether the key existed. */
+export function runDelete (view: View, key: Uint8Array, context: CommandContext): boolean {
+  const row = view.rowMetadata(key)
+  if (row !== undefined) deleteFound(view, key, row, context)
+  return row !== undefined
+}
+
+/** Like {@link runDelete}, for a row that was read already. */
+export function deleteFound (view: View, key: Uint8Array, { version, lease }: KvRow, context: CommandContext): void {
+  noteDeleted(view, key, version, context)
+  dropRow(view, key, lease)
+}
+
+/** Deletes a row of a queue or of the clock. Returns whether it existed. */
 export function deleteKey (view: View, key: Uint8Array): boolean {
   const row = view.rowMetadata(key)
   if (row === undefined) return false

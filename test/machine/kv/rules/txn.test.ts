@@ -29,14 +29,14 @@ function expectRefused (reason: string, apply: () => Applied): void {
 }
 
 describe('a put', () => {
-  it('creates a key with version 1, and increases the version until the key is deleted', () => {
+  it('creates a key with version 1, and increases the version, also beyond a deletion', () => {
     kv.apply(kvPut('k', 'a'), 50)
     kv.apply(kvPut('other', 'x'))
     expect(kv.apply(kvPut('k', 'b'), 70).result).toEqual({ ok: true, type: 'written', revision: 3 })
     expect(plain(kv.row(bytes('k')) as KvRow)).toEqual({ key: 'k', value: 'b', createRevision: 1, modRevision: 3, version: 2, lease: 0, modTime: 70 })
     kv.apply(kvDelete('k'))
     kv.apply(kvPut('k', 'c'), 90)
-    expect(plain(kv.row(bytes('k')) as KvRow)).toEqual({ key: 'k', value: 'c', createRevision: 5, modRevision: 5, version: 1, lease: 0, modTime: 90 })
+    expect(plain(kv.row(bytes('k')) as KvRow)).toEqual({ key: 'k', value: 'c', createRevision: 5, modRevision: 5, version: 3, lease: 0, modTime: 90 })
   })
 
   it('reports its change, and a delete of a missing key reports none', () => {
@@ -54,7 +54,7 @@ describe('a batch', () => {
     const ops: KvOp[] = [kvPut('a', '1'), kvDelete('a'), kvPut('b', '1'), kvPut('b', '2'), kvPut('gone', '1'), kvDelete('gone')]
     const { changes } = kv.apply({ type: 'batch', ops })
     expect(changes.map(event => event.type === 'put' ? `${text(event.row.key)}=${text(event.row.value)}` : `-${text(event.key)}`)).toEqual(['-a', 'b=2'])
-    expect(all(kv)).toEqual([{ key: 'b', value: '2', createRevision: 2, modRevision: 2, version: 2, lease: 0, modTime: 0 }])
+    expect(all(kv)).toEqual([{ key: 'b', value: '2', createRevision: 2, modRevision: 2, version: 4, lease: 0, modTime: 0 }])
   })
 
   it('runs completely or not at all', () => {
@@ -112,14 +112,14 @@ describe('a transaction', () => {
       { type: 'delete-range', from: bytes('p/'), to: bytes('p0') }, get('p/2'), kvPut('p/2', 'again'), get('p/2')
     ]))).toMatchObject([
       { type: 'put' }, { type: 'put' }, { row: { version: 2, value: bytes('z') } }, { type: 'delete', deleted: 1 }, { row: undefined }, { type: 'delete', deleted: 0 },
-      { type: 'delete', deleted: 1 }, { row: undefined }, { type: 'put' }, { row: { version: 1, createRevision: 2, value: bytes('again') } }
+      { type: 'delete', deleted: 1 }, { row: undefined }, { type: 'put' }, { row: { version: 3, createRevision: 2, value: bytes('again') } }
     ])
   })
 
   it('appends with a key that contains the revision and the number of the operation', () => {
     const append = (value: string): TxnOp => ({ type: 'append', prefix: bytes('q/'), value: bytes(value) })
     const done = txn([append('first'), kvPut('a', ''), append('second')])
-    expect(results(done)).toMatchObject([{ key: Uint8Array.of(...bytes('q/'), 0, 0, 0, 0, 0, 0, 0, 1, 0, 0) }, {}, { key: Uint8Array.of(...bytes('q/'), 0, 0, 0, 0, 0, 0, 0, 1, 0, 2) }])
+    expect(results(done)).toMatchObject([{ key: bytes('q/0000000000000001-00000') }, {}, { key: bytes('q/0000000000000001-00002') }])
     txn([append('third')])
     expect(kv.rows({ from: bytes('q/') }).map(({ value }) => text(value))).toEqual(['first', 'second', 'third'])
   })

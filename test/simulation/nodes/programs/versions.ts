@@ -37,6 +37,14 @@ export class Versions extends Program {
   }
 
   override judge (replay: LogReplay, { group }: NamespacePlan): void {
+    for (const key of this.world.workload.keys) {
+      let highest = 0
+      for (const { row } of replay.changesOf(key, 0, Infinity)) {
+        if (row === undefined) continue
+        if (row.version <= highest && row.createRevision > replay.repeatsUpTo) this.fail(`${key} in ${group} is ${rowText(row)}, and had version ${highest} before`)
+        highest = Math.max(highest, row.version)
+      }
+    }
     for (const told of this.told) {
       if (told.group !== group) continue
       const wrong = contradiction(told, replay)
@@ -135,7 +143,9 @@ export function contradiction (told: Told, replay: LogReplay): string | undefine
       const { version, value, revision } = told
       if (revision <= floor) return `a compare-and-set took place at revision ${revision}, and ${floor} had been told before it was asked for`
       const row = replay.rowAt(key, revision)
-      if (row?.modRevision === revision && row.version === version + 1 && text.decode(row.value) === value) return undefined
+      // A new key begins above the versions of deleted ones.
+      const isNext = version === 0 ? row?.createRevision === revision : row?.version === version + 1
+      if (row?.modRevision === revision && isNext && text.decode(row.value) === value) return undefined
       return `${key} was said to be set to ${value} from version ${version} at revision ${revision}, and the log has ${rowText(row)} then`
     }
     case 'conflict': {

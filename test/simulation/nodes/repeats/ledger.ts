@@ -41,7 +41,8 @@ export async function effectsIn (kv: Handle): Promise<Effects> {
   const { rows } = await kv.scan({ limit: PAGE })
   const items = await kv.queue(QUEUE).peek({ limit: PAGE })
   return byName([
-    ...rows.flatMap(({ key, version, modRevision }) => Array.from({ length: version }, () => [text.decode(key), `1 at ${modRevision}`])),
+    // Each write adds 1 to a key of its own.
+    ...rows.flatMap(({ key, value, modRevision }) => Array.from({ length: Number(text.decode(value)) }, () => [text.decode(key), `1 at ${modRevision}`])),
     ...items.map(({ value, sequence }) => [text.decode(value), `item ${sequence}`])
   ])
 }
