@@ -20,7 +20,7 @@ import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, RemovableOptions, Run, RunHandler, RunOptions, Subscription,
   TriggerOptions, UpdateOptions
 } from './types.js'
-import type { Changes, Row } from '../key-value.js'
+import type { Changes, Row, TxnOperationResult } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -75,15 +75,16 @@ export class Cron implements CronApi {
     const now = this.context.clock.wall()
     const definition = newDefinition(job, now)
     const { name } = job
-    const { succeeded } = await this.context.kv.txn({
+    const { succeeded, results } = await this.context.kv.txn({
       compare: [{ key: jobKey(name), exists: false }],
       then: [
         { type: 'deleteRange', prefix: runsPrefix(name) },
         { type: 'set', key: jobKey(name), value: encodeRecord(definition) },
-        { type: 'set', key: progressKey(name), value: encodeRecord({ ...BEGINNING, maxExpiries: definition.maxExpiries }) }
+        { type: 'set', key: progressKey(name), value: encodeRecord({ ...BEGINNING, maxExpiries: definition.maxExpiries }) },
+        { type: 'get', key: jobKey(name) }
       ]
     }, { signal })
-    return succeeded ? viewJob(name, definition, 1, BEGINNING, now) : undefined
+    return succeeded ? viewJob(name, definition, writtenVersion(results), BEGINNING, now) : undefined
   }
 
   async update (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: UpdateOptions): Promise<Job> {
@@ -237,14 +238,15 @@ export class Cron implements CronApi {
       if (isSame) return this.#view(name, found)
       const restart = restartAfter(job.record, definition, progress.record)
       const moved: JobProgress = { ...progress.record, unpaused, restart, maxExpiries: definition.maxExpiries }
-      const { succeeded } = await this.context.kv.txn({
+      const { succeeded, results } = await this.context.kv.txn({
         compare: [{ key: jobKey(name), modRevision: job.revision }, { key: progressKey(name), modRevision: progress.revision }],
         then: [
           { type: 'set', key: jobKey(name), value: encodeRecord(definition) },
-          { type: 'set', key: progressKey(name), value: encodeRecord(moved) }
+          { type: 'set', key: progressKey(name), value: encodeRecord(moved) },
+          { type: 'get', key: jobKey(name) }
         ]
       }, { signal })
-      if (succeeded) return viewJob(name, definition, job.version + 1, moved, now)
+      if (succeeded) return viewJob(name, definition, writtenVersion(results), moved, now)
       if (tries === TRIES) throw contended(name)
     }
   }
@@ -304,6 +306,9 @@ function checkUpdate (options: UpdateOptions | undefined): UpdateOptions {
   const version = options?.version === undefined ? undefined : checkInteger(options.version, 1, Number.MAX_SAFE_INTEGER, 'version')
   return { ...options, version }
 }
+
+/** Returns the version of a job from a transaction that ends with a `get` of it. Only the group knows where versions begin, or jump. */
+const writtenVersion = (results: readonly TxnOperationResult[]): number => (results.at(-1) as { row: Row }).row.version
 
 function nameOf (row: Row): string {
   const key = parseKey(row.key)

@@ -91,7 +91,7 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
   readonly data: Uint8Array
   readonly timeout?: number | undefined
   readonly maxExpiries?: number | undefined
-  /** Number of changes to the job, from 1. Pass it to `update` or `remove` to change only this version. */
+  /** Rises with each change, and never repeats for this name. Pass it to `update` or `remove` to change only this version. */
   readonly version: number
   /** All ticks up to this time are decided: they were run, will be run, or are skipped. */
   readonly decidedUpTo: Date
