@@ -125,7 +125,7 @@ export class InvalidValueError extends InvalidArgumentError {
   static override readonly name: string = 'InvalidValueError'
   /**
    * The whole key of the value, decoded as UTF-8. The message may shorten or hide it. It is not enumerable, so logs leave it out.
-   * Undefined for an item, a job, a message or an `append`, and for a transaction that increments several keys.
+   * Undefined for an item, a job, a message, an `append`, a key that is not UTF-8, and a transaction that increments several keys.
    */
   declare readonly key?: string | undefined
 }

@@ -75,6 +75,14 @@ export function textField (name: string, bytes: Uint8Array): Record<string, stri
   return isUtf8(bytes) ? { [name]: Buffer.from(bytes).toString() } : { [`${name}Base64`]: Buffer.from(bytes).toString('base64') }
 }
 
+/** Returns a key for people. If it is not UTF-8, it is marked, so that nobody takes the text for its name. */
+export function keyLine (key: Uint8Array): string {
+  return isUtf8(key) ? escapeLine(key) : `(base64 ${Buffer.from(key).toString('base64')})`
+}
+
+/** Returns a key for a list in JSON: a string if it is UTF-8, otherwise an object with `keyBase64`. */
+export const keyEntry = (key: Uint8Array): string | object => isUtf8(key) ? Buffer.from(key).toString() : textField('key', key)
+
 export const WRONG_USE = 2
 
 /**

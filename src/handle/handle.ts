@@ -8,7 +8,8 @@ import { singleUse } from '../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
-  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withIncrementedKey
+  listedKey, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn,
+  withIncrementedKey
 } from './kv-operations.js'
 import { formatJson, parseJson } from '../base/json.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
@@ -250,7 +251,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       const { rows, more } = await this.ask({
         type: 'rows', ...query, span, limit: Math.min(PAGE, limit - found.length), keysOnly: true, reverse: false
       }, asking)
-      for (const { key } of rows) found.push(toText(key))
+      for (const { key } of rows) found.push(listedKey(key))
       if (!more) break
       span = spanAfter(span, lastKey(rows), false)
     }

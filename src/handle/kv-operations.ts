@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { toString } from 'uint8arrays/to-string'
 import { ConflictError, InvalidArgumentError, InvalidValueError, withKey } from '../errors.js'
 import {
@@ -49,6 +50,20 @@ export function toText (bytes: Uint8Array): string {
   return toString(bytes)
 }
 
+/** Returns the string that stands for a key, or undefined if it is not UTF-8. A string with U+FFFD would name another key. */
+export function textOfKey (key: Uint8Array): string | undefined {
+  const text = toText(key)
+  return !text.includes('\ufffd') || isUtf8(key) ? text : undefined
+}
+
+export function notText (key: Uint8Array, advice: string): never {
+  throw new InvalidArgumentError(`The key ${showKey(key)} is not UTF-8, so no string stands for it: ${advice}`)
+}
+
+/** Returns a key for the list of `keys`. */
+export const listedKey = (key: Uint8Array): string =>
+  textOfKey(key) ?? notText(key, 'list this range with rows({ keysOnly: true }) of the handle, which returns bytes')
+
 export function toKey (key: unknown): Uint8Array {
   const bytes = toKeyBytes(key, 'The key')
   if (bytes.byteLength === 0) throw new InvalidArgumentError('The key is empty: a key has at least one byte')
@@ -67,7 +82,7 @@ export function toSet (key: unknown, value: unknown, options: SetOptions = {}): 
 /** Gives the error of a refused increment its key. The group does not tell which one of several keys it has refused. */
 export function withIncrementedKey (error: unknown, command: TxnCommand): unknown {
   if (!(error instanceof InvalidValueError)) return error
-  const keys = new Set([...command.then, ...command.else].flatMap(op => op.type === 'increment' ? toText(op.key) : []))
+  const keys = new Set([...command.then, ...command.else].flatMap(op => op.type === 'increment' ? textOfKey(op.key) : []))
   return keys.size === 1 ? withKey(error, [...keys][0]) : error
 }
 

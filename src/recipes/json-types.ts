@@ -48,7 +48,7 @@ export interface JsonData<T> {
 
 /** A key as text and as bytes. */
 export interface JsonKey {
-  /** The key decoded as UTF-8. */
+  /** The key as a string. If the key is not UTF-8, reading this field throws InvalidArgumentError. */
   readonly key: string
   /** The exact key, for keys that are not text. */
   readonly keyBytes: Uint8Array

@@ -68,7 +68,10 @@ export interface Row {
   readonly createRevision: number
   /** Revision of the last write. */
   readonly modRevision: number
-  /** Number of writes since the key was created, from 1. */
+  /**
+   * Rises with each write, and never repeats for this key. So a new key begins above the versions of deleted keys, and at 1 only if there
+   * are none. It rises by one, but jumps after a restore, a recovery or a merge.
+   */
   readonly version: number
   /** Id of the lease that the key is deleted with; 0 for none. */
   readonly lease: number
@@ -205,8 +208,8 @@ export type TxnOperation = BatchOperation | QueueOperation
   | { type: 'count', limit?: number | undefined } & KeyRange
   | { type: 'deleteRange', limit?: number | undefined } & KeyRange
   /**
-   * Creates a key that sorts after all keys that were appended under `prefix` before. The key is `prefix`, the revision (8 bytes) and the
-   * position of the operation (2 bytes).
+   * Creates a key that sorts after all keys that were appended under `prefix` before, also in a namespace from which they were imported.
+   * The key is `prefix` and 22 characters, such as `0000000000000128-00000`.
    */
   | { type: 'append', prefix: Key, value: Value, lease?: number | undefined }
 
@@ -348,7 +351,10 @@ export interface KeyValue {
   delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>
   /** Deletes a range of keys at one revision. Throws TooLargeError if it has more than 10,000 keys and no `limit`. */
   deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>
-  /** Returns keys in byte order, as strings (UTF-8). Returns all of them unless `limit` is given. */
+  /**
+   * Returns keys in byte order, as strings. Returns all of them unless `limit` is given. Throws InvalidArgumentError if one is not UTF-8:
+   * `rows` returns bytes.
+   */
   keys: (options?: KeysOptions) => Promise<string[]>
   /** Returns one page of rows, in the byte order of their keys. */
   scan: (options?: ScanOptions) => Promise<Page>

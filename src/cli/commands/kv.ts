@@ -4,12 +4,14 @@ import { JsonSource } from '../../base/json-source.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
-import { printData, printLines, table, textField, toJson } from '../output.js'
+import { keyEntry, keyLine, printData, printLines, table, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withTime } from '../times.js'
 import { withClient } from '../with-client.js'
 import type { Command, Handler, OptionSpec, Parsed } from '../command.js'
 import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
+
+const KEYS_PAGE = 1_000
 
 function conditionOf (parsed: Pick<Parsed, 'number'>): { version?: number } {
   const version = parsed.number('version')
@@ -63,17 +65,23 @@ const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parse
   return 0
 }
 
-const listKeys: Handler = async (client, parsed, { signal, output, json }) => {
-  const keys = await client.keys({
+export const listKeys: Handler = async (client, parsed, { signal, output, json }) => {
+  const limit = parsed.number('limit') ?? Infinity
+  const rows = client.rows({
     signal,
+    keysOnly: true,
     prefix: parsed.text('prefix'),
     after: parsed.text('after'),
-    limit: parsed.number('limit'),
+    limit: Math.min(limit, KEYS_PAGE),
     consistency: parsed.text('consistency') as Consistency | undefined
   })
-  if (json) output.out(toJson(keys))
-  else printLines(output, keys)
-  return 0
+  const keys: Array<string | object> = []
+  for await (const { key } of rows) if (keys.push(keyEntry(key)) >= limit) break
+  const names = keys.filter(key => typeof key === 'string')
+  printLines(output, json ? [toJson(keys)] : names)
+  if (json || names.length === keys.length) return 0
+  output.err(`The list lacks ${keys.length - names.length} of ${keys.length} keys, which are not UTF-8: pass --json to get them as base64`)
+  return 1
 }
 
 /** Runs a transaction from a file. The exit code tells whether its conditions held. */
@@ -137,9 +145,11 @@ const revokeLease: Handler = async (client, parsed, { signal, output, json }) =>
 
 const showLease: Handler = async (client, parsed, { signal, output, json }) => {
   const { keys, ...lease } = await client.leases.timeToLive(leaseId(parsed), { signal })
-  const names = keys.map(key => Buffer.from(key).toString())
-  output.out(json ? toJson({ ...lease, keys: names }) : `lease ${lease.id} lasts for another ${lease.remaining} of ${lease.ttl} ms`)
-  if (!json) for (const name of names) output.out(`  ${name}`)
+  if (json) output.out(toJson({ ...lease, keys: keys.map(keyEntry) }))
+  else {
+    output.out(`lease ${lease.id} lasts for another ${lease.remaining} of ${lease.ttl} ms`)
+    for (const key of keys) output.out(`  ${keyLine(key)}`)
+  }
   return 0
 }
 

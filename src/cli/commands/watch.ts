@@ -1,6 +1,6 @@
 import { LinkedSignal } from '../../base/async/signals.js'
 import { escapeLine } from '../../base/escape-line.js'
-import { printData, textField, toJson } from '../output.js'
+import { keyLine, printData, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, DataContext, Parsed } from '../command.js'
@@ -27,7 +27,7 @@ export async function runWatch (client: Pick<KeyValue, 'watch'>, parsed: Parsed,
 }
 
 function line (event: WatchEvent): string {
-  const key = escapeLine(event.key)
+  const key = keyLine(event.key)
   return event.type === 'set' ? `${event.revision} set ${key} ${escapeLine(event.row.value)}` : `${event.revision} del ${key}`
 }
 

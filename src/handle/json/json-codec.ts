@@ -3,7 +3,7 @@ import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.
 import { isPromise } from '../../base/realms.js'
 import { InvalidArgumentError, InvalidValueError, messageOf, programCause, withKey } from '../../errors.js'
 import { formatJson, parseJson } from '../../base/json.js'
-import { toText } from '../kv-operations.js'
+import { textOfKey } from '../kv-operations.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
 
 /** Maximum number of a schema's issues in an error message. The error's `cause` has all of them. */
@@ -77,7 +77,7 @@ export class JsonCodec<T> {
 
 /** Runs a conversion, and gives its error the key. Returns a promise only if the conversion does. */
 function namingKey<R> (key: Uint8Array | undefined, convert: () => R | Promise<R>): R | Promise<R> {
-  const fail = (error: unknown): never => { throw key === undefined ? error : withKey(error, toText(key)) }
+  const fail = (error: unknown): never => { throw key === undefined ? error : withKey(error, textOfKey(key)) }
   try {
     const result = convert()
     return isPromise(result) ? result.catch(fail) : result

@@ -2,13 +2,19 @@ import { withOwnBytes } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { showKey } from '../../api/validate.js'
 import { whenReady } from './json-codec.js'
-import { toKey, toText } from '../kv-operations.js'
+import { notText, textOfKey, toKey } from '../kv-operations.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonBatchOperation, JsonKey, JsonRow } from '../../recipes/json-types.js'
 import type { BatchOperation, Row, ScanOptions } from '../../recipes/key-value.js'
 
 export const valueOf = (key: Uint8Array): string => `The value of ${showKey(key)}`
-export const keyFields = (key: Uint8Array): JsonKey => ({ key: toText(key), keyBytes: key })
+
+/** Sets the fields of a key in a new row or event. If no string stands for the key, only reading `key` throws, so its value can be read. */
+export function withKeyFields<T extends object> (fields: T, keyBytes: Uint8Array): Omit<T, 'key'> & JsonKey {
+  const key = textOfKey(keyBytes)
+  const all = Object.assign(fields, { key, keyBytes }) as Omit<T, 'key'> & JsonKey
+  return key !== undefined ? all : Object.defineProperty(all, 'key', { enumerable: false, get: () => notText(keyBytes, 'use keyBytes') })
+}
 
 export function checkScan<Options extends ScanOptions | undefined> (options: Options): Options {
   if (options?.keysOnly === true) {
@@ -26,5 +32,5 @@ export function encodeOperation<T> (codec: JsonCodec<T>, operation: JsonBatchOpe
 }
 
 export async function toRow<T> (codec: JsonCodec<T>, row: Row): Promise<JsonRow<T>> {
-  return await codec.decodeField({ ...row, ...keyFields(row.key) }, 'value', valueOf(row.key), row.key)
+  return withKeyFields(await codec.decodeField(row, 'value', valueOf(row.key), row.key), row.key)
 }

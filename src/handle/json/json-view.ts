@@ -7,7 +7,7 @@ import { encodeList, JsonCodec, whenReady } from './json-codec.js'
 import { jsonCron } from './json-cron.js'
 import { withOrigin } from './json-origins.js'
 import { jsonQueue } from './json-queue.js'
-import { checkScan, encodeOperation, keyFields, toRow, valueOf } from './json-rows.js'
+import { checkScan, encodeOperation, toRow, valueOf, withKeyFields } from './json-rows.js'
 import { transactJson } from './json-txn.js'
 import { updateJson } from './json-update.js'
 import { toKey } from '../kv-operations.js'
@@ -112,8 +112,8 @@ class ParsedWatch<T> extends ParsedEvents<Watch, WatchEvent, JsonWatchEvent<T>> 
   async #parseAll (events: readonly WatchEvent[]): Promise<Array<JsonWatchEvent<T>>> {
     this.#checking = events[0].revision
     const parsed = await Promise.all(events.map(async (event): Promise<JsonWatchEvent<T>> => event.type === 'set'
-      ? { ...event, ...keyFields(event.key), row: await toRow(this.codec, event.row) }
-      : { ...event, ...keyFields(event.key) }))
+      ? withKeyFields({ ...event, row: await toRow(this.codec, event.row) }, event.key)
+      : withKeyFields({ ...event }, event.key)))
     this.#checking = undefined
     return parsed
   }
