@@ -164,7 +164,8 @@ export interface Comparison {
 /** Options of an item that is pushed to a queue. */
 export interface ItemOptions {
   /**
-   * Identifies the item, in at most 255 bytes. While the group remembers the id (see the setting `dedupe`), pushing it again adds nothing.
+   * Identifies the item, in at most 255 bytes. Pushing it again adds nothing while the item is in the queue, or among the last
+   * `dedupe` finished ones.
    */
   id?: string | undefined
   /**

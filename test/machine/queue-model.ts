@@ -8,7 +8,7 @@ const toItem = ([sequence, { attempts, value, id }]: [number, ModelItem]): Queue
 /** A simple model of a queue, with one map of items that is searched from the start. */
 export class QueueModel {
   readonly items = new Map<number, ModelItem>()
-  /** The ids in the order of their pushes. */
+  /** The ids. Those of finished items are in the order of their ends. */
   readonly ids = new Map<string, number>()
   /** The takes with a claim whose leases live, by their leases. */
   readonly claims = new Map<number, { readonly claim: string, repeated: boolean }>()
@@ -19,7 +19,11 @@ export class QueueModel {
     switch (command.type) {
       case 'queue-push': return this.push(command.id, command.value, revision)
       case 'queue-take': return command.taker === undefined ? this.take(command.limit, revision) : this.takeOnce(command.taker, command.limit, revision)
-      case 'queue-ack': return this.end(command.lease, command.items, revision, sequence => { this.items.delete(sequence) })
+      case 'queue-ack': {
+        const result = this.end(command.lease, command.items, revision, sequence => { this.finish(sequence) })
+        if (result.ok) this.forget()
+        return result
+      }
       case 'queue-release': return this.end(command.lease, command.items, revision, sequence => { this.back(sequence, command.untried) })
       case 'queue-redrive': {
         const dead = this.where(item => item.state === 'dead').slice(0, command.limit)
@@ -28,7 +32,8 @@ export class QueueModel {
       }
       case 'queue-discard': {
         const dead = this.where((item, sequence) => item.state === 'dead' && command.items.includes(sequence))
-        for (const [sequence] of dead) this.items.delete(sequence)
+        for (const [sequence] of dead) this.finish(sequence)
+        this.forget()
         return { ok: true, type: 'counted', revision, count: dead.length }
       }
       case 'queue-configure':
@@ -56,7 +61,7 @@ export class QueueModel {
   private push (id: Uint8Array | undefined, value: Uint8Array, revision: number): KvResult {
     const name = id === undefined ? undefined : String(id)
     const known = name === undefined ? undefined : this.ids.get(name)
-    if (known !== undefined && this.settings.dedupe > 0) {
+    if (known !== undefined && (this.settings.dedupe > 0 || this.items.has(known))) {
       this.forget()
       return { ok: true, type: 'pushed', revision, sequence: known, fresh: false }
     }
@@ -68,8 +73,16 @@ export class QueueModel {
     return { ok: true, type: 'pushed', revision, sequence, fresh: true }
   }
 
+  private finish (sequence: number): void {
+    const { id } = this.items.get(sequence) ?? {}
+    this.items.delete(sequence)
+    if (id !== undefined && this.ids.delete(String(id)) && this.settings.dedupe > 0) this.ids.set(String(id), sequence)
+  }
+
+  /** Keeps the ids of all items, and at least `dedupe` others. */
   private forget (): void {
-    for (const oldest of [...this.ids.keys()].slice(0, Math.max(0, this.ids.size - this.settings.dedupe))) this.ids.delete(oldest)
+    const finished = [...this.ids].filter(([, sequence]) => !this.items.has(sequence))
+    for (const [oldest] of finished.slice(0, Math.max(0, this.ids.size - this.items.size - this.settings.dedupe))) this.ids.delete(oldest)
   }
 
   private take (limit: number, revision: number): KvResult {

@@ -150,12 +150,12 @@ describe('ids', () => {
     expect(await queue.push('fourth', { id: 'home' })).toMatchObject({ fresh: true })
   })
 
-  onOurs('forgets the oldest id even if its item still waits', async ({ queue }) => {
+  onOurs('keeps the id of an item that still waits', async ({ queue }) => {
     expect(await queue.settings()).toMatchObject({ dedupe: 10_000 })
     await queue.configure({ dedupe: 2 })
     for (const id of ['a', 'b', 'c']) await queue.push(id, { id })
-    expect(await queue.get('a')).toBeUndefined()
-    expect(await queue.push('a', { id: 'a' })).toMatchObject({ fresh: true })
+    expect(await queue.get('a')).toMatchObject({ state: 'ready' })
+    expect(await queue.push('a', { id: 'a' })).toMatchObject({ fresh: false })
   })
 })
 

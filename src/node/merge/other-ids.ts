@@ -3,7 +3,7 @@ import { QUEUE_ROWS, queueName, queueOfRow, sequenceOf } from '../../machine/kv/
 import type { KvRow, QueueId } from '../../machine/kv/commands/kv-types.js'
 import type { ReadRows } from './other-expiries.js'
 
-/** Ids that the queues of the other group remember, in the order of their pushes. The next page begins behind `last`. */
+/** Ids that the queues of the other group remember, the oldest first. The next page begins behind `last`. */
 export interface IdPage { readonly ids: readonly QueueId[], readonly last: Uint8Array, readonly more: boolean }
 
 const END = prefixEnd(QUEUE_ROWS)

@@ -291,8 +291,8 @@ export class Queue {
   }
 
   /**
-   * Returns an item in any state by its sequence, its id or its pending id, or undefined if there is none. An id is found while the queue
-   * remembers it: see the setting `dedupe`.
+   * Returns an item in any state by its sequence, its id or its pending id, or undefined if there is none. The id of a finished item is
+   * found while the queue remembers it: see the setting `dedupe`.
    *
    * @throws NoResultError if the sequence is ambiguous, because two groups have merged
    */

@@ -171,6 +171,7 @@ describe('the import of the ids of queues', () => {
     await importState(winner.ports(loser), 'keep-both')
     for (const id of [...ids('own'), ...ids('other')]) expect(await push(winner, 'q', id), id).toBe(false)
     for (const id of [...ids('later'), ...ids('last')]) await push(winner, 'q', id)
+    await finish(winner, 'q')
     expect(await push(winner, 'q', 'other6')).toBe(true)
   })
 

@@ -116,7 +116,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     },
     read: { 19: readAck, 32: input => ({ ...readAck(input), result: readResult(input) }) },
     isValid: ({ items, result }) => result === undefined ? items.length <= MAX_QUEUE_ITEMS : items.length === 1,
-    run: (queue, { lease, items, result }) => queue.settle(lease, items, 'done', { result })
+    run: (queue, command) => queue.ack(command)
   }),
   'queue-keep': ofQueue({
     set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,

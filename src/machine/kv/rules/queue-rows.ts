@@ -13,7 +13,7 @@ import type { ItemTable } from '../commands/queue-codec.js'
  *   t<sequence>   an item that is taken, attached to the lease of its taker
  *   d<sequence>   a dead item
  *   i<id>         the sequence of the item that was pushed with this id
- *   o<sequence>   the item's id, so that ids can be forgotten in the order of their pushes
+ *   o<place>      an id, in the order in which ids are forgotten (see queue-ids.ts)
  *
  * Only commands of set 4 create these (see queue-extras.ts):
  *
@@ -114,7 +114,7 @@ export interface QueueCounters {
   readonly dead: number
   /** Number of ids that are kept to detect duplicates. */
   readonly ids: number
-  /** No item with a lower sequence has an id that is kept. */
+  /** No id with a lower place can be forgotten now. */
   readonly firstId: number
 }
 
@@ -131,7 +131,7 @@ export interface QueueSettings {
   readonly maxAttempts: number
   /** Maximum number of items: ready, delayed, taken and dead together. */
   readonly maxLength: number
-  /** Number of ids to keep, to detect duplicates. The oldest are forgotten first. */
+  /** Number of ids of finished items to keep, to detect duplicates. The id of an item in the queue always counts. */
   readonly dedupe: number
   /** Which finished items are kept with their results. Default: none. */
   readonly keep?: KeepSetting | undefined

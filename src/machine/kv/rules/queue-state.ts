@@ -1,15 +1,15 @@
 import { equalBytes, keyAfter } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
-import { u64 } from '../../../base/codec.js'
 import { ITEM_TABLES } from '../commands/queue-codec.js'
 import { DATES, DueKind, schedule, timeOf, unschedule } from './clock.js'
 import { attachedKey } from './leases.js'
 import { DeadLetterRules } from './queue-dead.js'
 import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
 import { FinishedItems } from './queue-finished.js'
+import { QueueIds } from './queue-ids.js'
 import { QueueLinks } from './queue-links.js'
 import {
-  decodeItem, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf, withoutRowsOfSet4
+  decodeItem, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf, withoutRowsOfSet4
 } from './queue-rows.js'
 import { deleteTimeline, saveTimeline, TIMED_VERSION } from './queue-timeline.js'
 import { countersAt } from './sequence-floor.js'
@@ -35,6 +35,7 @@ export class QueueState {
   readonly counters: { -readonly [K in keyof QueueCounters]: QueueCounters[K] }
   readonly extras: QueueExtras
   readonly links = new QueueLinks(this)
+  readonly ids = new QueueIds(this)
   /** The row of the extras, if it could be read. One that a program wrote directly is left alone, as older members leave it. */
   #storedExtras: Uint8Array | undefined
   #settings: QueueSettings | undefined
@@ -153,10 +154,11 @@ export class QueueState {
     if (table === 'delayed') unschedule(this.view, this.#dueEntry(sequence))
   }
 
-  /** Deletes an item with its notes. */
+  /** Deletes an item with its notes. Its id counts as finished. */
   delete (table: ItemTable, sequence: number): void {
     this.remove(table, sequence)
     this.deleteTraces(sequence)
+    this.ids.finish(sequence)
   }
 
   /** Deletes the notes, the expiries, the link and the timeline of an item that has no row any more. */
@@ -191,45 +193,6 @@ export class QueueState {
   }
 
   dropLevel (priority: number): void { this.extras.levels = this.extras.levels.filter(level => level.priority !== priority) }
-
-  sequenceOfId (id: Uint8Array): number | undefined {
-    const row = this.view.row(this.keys.id(id))
-    return row === undefined ? undefined : decodeSequence(row.value)
-  }
-
-  rememberId (id: Uint8Array, sequence: number): void {
-    this.write(this.keys.id(id), u64(sequence))
-    this.write(this.keys.order(sequence), id)
-    this.counters.ids++
-  }
-
-  /** Forgets the id of an item, unless a later item has it by now. */
-  forgetId (id: Uint8Array, sequence: number): void {
-    if (this.sequenceOfId(id) !== sequence) return
-    deleteKey(this.view, this.keys.id(id))
-    deleteKey(this.view, this.keys.order(sequence))
-    this.counters.ids = Math.max(0, this.counters.ids - 1)
-  }
-
-  /** Returns the rows of the oldest ids. The end of the range is fixed, so that a command can load it before its pushes. */
-  oldestIds (limit: number): KvRow[] {
-    return this.view.rows({ from: this.keys.order(this.counters.firstId), to: this.keys.order(Number.MAX_SAFE_INTEGER), limit })
-  }
-
-  /** Forgets the oldest `limit` ids of items below the sequence `to`. Returns their number. */
-  forgetIds (limit: number, to: number): number {
-    const { firstId } = this.counters
-    const end = this.keys.order(to)
-    const rows = this.oldestIds(limit).filter(({ key }) => Buffer.compare(key, end) < 0)
-    for (const row of rows) {
-      deleteKey(this.view, this.keys.id(row.value))
-      deleteKey(this.view, row.key)
-      this.counters.ids = Math.max(0, this.counters.ids - 1)
-      // A program may have written a longer key directly. Only the first bytes are in the range.
-      this.counters.firstId = (sequenceOf(row.key.subarray(0, this.keys.order(0).length)) ?? firstId) + 1
-    }
-    return rows.length
-  }
 
   /** Writes the counters, even if they are the same: waiting consumers watch their row. */
   save (): void {

@@ -30,7 +30,7 @@ import type { Ties } from './queue-link-rows.js'
 import type { StoredItem } from './queue-rows.js'
 import type { Found, Unblocked } from './queue-state.js'
 
-/** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
+/** Maximum number of ids that a command forgets, besides one for each of its items. So many are due after the limit was lowered. */
 const MAX_FORGOTTEN_IDS = 100
 /** Maximum number of delayed items that one promotion looks at. */
 const MAX_PROMOTED_ITEMS = 250
@@ -58,8 +58,8 @@ export function adoptQueueSetting (view: View, key: Uint8Array, context: Command
 
 /** Runs the operations of one transaction on queues. */
 export class QueueOperations {
-  /** Number of pushes, by the name of the queue. */
-  readonly #pushes = new Map<string, number>()
+  /** Number of operations that may make a queue forget an id, by its name. */
+  readonly #counts = new Map<string, number>()
   readonly #unblocked: Unblocked = { bytes: 0 }
   #keptBytes = 0
 
@@ -67,16 +67,18 @@ export class QueueOperations {
 
   /** Loads the ranges that {@link finish} may read. If it had to wait for one, all operations would run again, once for each queue. */
   load (ops: readonly TxnOp[]): void {
-    const counts = new Map<string, { pushes: number, ids: number }>()
+    const areLasting = hasSet(this.context, NEEDED_SETS.lastingIds)
+    const counts = new Map<string, { items: number, ids: number }>()
     for (const op of ops) {
-      if (op.type !== 'push') continue
-      const count = counts.get(op.queue) ?? { pushes: 0, ids: 0 }
-      counts.set(op.queue, { pushes: count.pushes + 1, ids: count.ids + Number(op.id !== undefined) })
+      if (op.type !== 'push' && op.type !== 'ack') continue
+      const count = counts.get(op.queue) ?? { items: 0, ids: 0 }
+      const addsExcess = areLasting ? op.type === 'ack' : op.type === 'push' && op.id !== undefined
+      counts.set(op.queue, { items: count.items + 1, ids: count.ids + Number(addsExcess) })
     }
-    for (const [name, { pushes, ids }] of counts) {
+    for (const [name, { items, ids }] of counts) {
       const queue = this.#open(name)
-      const over = queue.counters.ids + ids - queue.settings.dedupe
-      if (over > 0) queue.oldestIds(Math.min(over, MAX_FORGOTTEN_IDS + pushes))
+      const over = queue.ids.excess + ids
+      if (over > 0) queue.ids.oldest(Math.min(over, MAX_FORGOTTEN_IDS + items))
     }
   }
 
@@ -84,6 +86,7 @@ export class QueueOperations {
     const queue = this.#open(name)
     if (queue.finished.areKept) this.#keptBytes += this.view.valueBytes(queue.keys.item('taken', sequence)) ?? 0
     if (!queue.settle(lease, [sequence], 'done', { result }).ok) return 'not-held'
+    if (queue.ids.areLasting) this.#count(name)
     this.#keptBytes += queue.finished.timelineBytes
     return this.#keptBytes > MAX_TXN_KEPT ? 'too-large' : { type: 'ack' }
   }
@@ -91,7 +94,7 @@ export class QueueOperations {
   push (op: OpOf<'push'>): OutcomeOf<'push'> {
     const queue = this.#open(op.queue)
     if ((op.id?.length ?? 0) > MAX_QUEUE_ID || op.priority > MAX_QUEUE_PRIORITY || op.delay > MAX_QUEUE_DELAY) return 'malformed'
-    this.#pushes.set(op.queue, (this.#pushes.get(op.queue) ?? 0) + 1)
+    this.#count(op.queue)
     const added = queue.add(op)
     if (added === undefined) return 'queue-full'
     if (added.fresh) queue.save()
@@ -100,11 +103,13 @@ export class QueueOperations {
 
   /** Forgets old ids, once for each queue. That reads a range, and each range makes the command start again. */
   finish (): void {
-    for (const [name, pushes] of this.#pushes) {
+    for (const [name, count] of this.#counts) {
       const queue = this.#open(name)
-      if (queue.forgetOldIds(MAX_FORGOTTEN_IDS + pushes)) queue.save()
+      if (queue.forgetOldIds(MAX_FORGOTTEN_IDS + count)) queue.save()
     }
   }
+
+  #count (name: string): void { this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1) }
 
   /** Reads the counters again each time, because another operation may have written their row. */
   #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context, this.#unblocked) }
@@ -177,8 +182,7 @@ export class Queue extends QueueState {
   /** Adds an item unless its id or its pending id is known. Returns undefined if the queue is full. The caller saves the counters. */
   add (item: NewItem): { sequence: number, fresh: boolean } | undefined {
     const { id, value, priority = 0, delay = 0, at, pendingId } = item
-    // With `dedupe` 0, ids from before that setting don't count, even if they are not all forgotten yet.
-    const known = id === undefined || this.settings.dedupe === 0 ? undefined : this.sequenceOfId(id)
+    const known = id === undefined ? undefined : this.ids.known(id)
     if (known !== undefined) return { sequence: known, fresh: false }
     const pending = pendingId === undefined ? undefined : this.links.pending(pendingId)
     if (pending !== undefined && this.has(pending)) return { sequence: pending, fresh: false }
@@ -189,18 +193,11 @@ export class Queue extends QueueState {
     const isBlocked = hasTies(item) && this.links.add(sequence, item)
     if (isBlocked && wait === undefined) this.block(sequence, { attempts: 0, id, value })
     else this.put(wait === undefined ? 'ready' : 'delayed', sequence, { attempts: 0, id, value })
-    if (id !== undefined && this.settings.dedupe > 0) this.rememberId(id, sequence)
+    if (id !== undefined) this.ids.add(id, sequence)
     return { sequence, fresh: true }
   }
 
-  adoptId (id: Uint8Array): void {
-    if (this.settings.dedupe === 0 || this.sequenceOfId(id) !== undefined) return
-    const { ids } = this.counters
-    this.rememberId(id, this.counters.next++)
-    // An id beyond the setting is not counted. The next pushes would otherwise forget this group's own ids, a hundred at a time.
-    if (ids >= this.settings.dedupe) this.counters.ids = ids
-    this.save()
-  }
+  adoptId (id: Uint8Array): void { if (this.ids.adopt(id)) this.save() }
 
   /** Gives no later item a sequence below `next`, and marks those sequences as ambiguous. */
   adoptSequences (next: number): void {
@@ -212,9 +209,21 @@ export class Queue extends QueueState {
 
   /** Forgets up to `limit` of the oldest ids beyond the setting. Returns false if there were none. */
   forgetOldIds (limit: number): boolean {
-    const over = this.counters.ids - this.settings.dedupe
-    if (over > 0) this.forgetIds(Math.min(over, limit), this.counters.next)
+    const over = this.counters.ids === 0 ? 0 : this.ids.excess
+    if (over > 0) this.ids.forgetOldest(Math.min(over, limit), this.counters.next)
     return over > 0
+  }
+
+  /** Acknowledges items in a command of its own. A transaction forgets old ids only at its end. */
+  ack ({ lease, items, result }: CommandOf<'queue-ack'>): KvResult {
+    const settled = this.settle(lease, items, 'done', { result })
+    if (settled.ok) this.#forgetAfterEnds(MAX_QUEUE_ITEMS)
+    return settled
+  }
+
+  /** Forgets old ids after up to `count` items have left the queue. */
+  #forgetAfterEnds (count: number): void {
+    if (this.ids.areLasting && this.forgetOldIds(MAX_FORGOTTEN_IDS + count)) this.save()
   }
 
   /** Ends the lease's hold on its items: those in `items`, or all if it is empty. If the lease then holds nothing else, it ends, too. */
@@ -304,6 +313,7 @@ export class Queue extends QueueState {
   discard (items: readonly number[]): KvResult {
     const dead = [...this.existing('dead', items)]
     for (const { sequence } of dead) this.delete('dead', sequence)
+    this.#forgetAfterEnds(dead.length)
     return this.#counted(dead.length)
   }
 
@@ -315,8 +325,9 @@ export class Queue extends QueueState {
     for (const table of ['ready', 'delayed'] as const) {
       for (const { sequence, row } of this.existing(table, items)) {
         const { id } = decodeItem(row.value)
-        this.delete(table, sequence)
-        if (id !== undefined) this.forgetId(id, sequence)
+        this.remove(table, sequence)
+        this.deleteTraces(sequence)
+        if (id !== undefined) this.ids.forget(id, sequence)
         count++
       }
     }
@@ -362,6 +373,7 @@ export class Queue extends QueueState {
     }
     if (rows.length < MAX_PURGED_ITEMS) next = to
     if (table === 'ready' && from <= head) this.counters.head = Math.max(head, Math.min(next, this.counters.next))
+    this.#forgetAfterEnds(count)
     if (count > 0) this.save()
     return { ok: true, type: 'purged', revision: this.context.revision, count, next }
   }
@@ -370,8 +382,12 @@ export class Queue extends QueueState {
   dissolve (to: number): KvResult {
     const pruned = this.finished.dissolve()
     if (pruned > 0) return { ok: true, type: 'counted', revision: this.context.revision, count: pruned }
-    const forgotten = this.counters.firstId < to ? this.forgetIds(MAX_PURGED_ITEMS, to) : 0
-    if (forgotten > 0) return this.#counted(forgotten)
+    const { areLasting } = this.ids
+    const forgotten = areLasting || this.counters.firstId < to ? this.ids.forgetOldest(MAX_PURGED_ITEMS, to) : 0
+    // Consumers may finish further items between two steps. The deletion would never end if it waited for a step without ids.
+    if (forgotten >= (areLasting ? MAX_PURGED_ITEMS : 1)) return this.#counted(forgotten)
+    const lost = this.ids.forgetOrphans(MAX_PURGED_ITEMS, to)
+    if (lost > 0) return this.#counted(lost)
     const orphans = this.links.orphans(to, MAX_QUEUE_ITEMS)
     if (orphans.length > 0) return this.withdraw(orphans)
     this.dead.configure(QUEUE_DEAD.defaults)

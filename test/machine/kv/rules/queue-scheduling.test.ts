@@ -124,12 +124,18 @@ describe('queues with priorities, delays and limits', () => {
     expect(q.kv.view.state()).toBe(before)
   })
 
-  it('purge a limited number of items in one command, and forget the ids of a transaction beyond the setting', () => {
+  it('purge a limited number of items in one command, and forget finished ids beyond the setting', () => {
     const q = new Driver()
     q.run({ type: 'queue-configure', queue, dedupe: 3 })
     q.run(txn(...Array.from({ length: MAX_PURGED_ITEMS + 5 }, (_, i) => push(0, 0, `${i}`))))
-    expect(decodeCounters(q.kv.row(keys.counters)?.value).ids).toBe(3)
+    const ids = (): number => decodeCounters(q.kv.row(keys.counters)?.value).ids
+    expect(ids()).toBe(MAX_PURGED_ITEMS + 5)
     expect(q.run({ type: 'queue-purge', queue, table: 'ready', from: 0, to: 9_999 })).toMatchObject({ count: MAX_PURGED_ITEMS, next: MAX_PURGED_ITEMS + 1 })
+    expect(ids()).toBe(5 + 3)
+    q.run({ type: 'queue-take', queue, limit: 5, visibility: 1_000 })
+    const lease = q.kv.revision
+    q.run(txn(...[1, 2, 3, 4, 5].map((i): TxnOp => ({ type: 'ack', queue, lease, sequence: MAX_PURGED_ITEMS + i }))))
+    expect(ids()).toBe(3)
   })
 
   it('read as many rows for a take, however many items wait', () => {

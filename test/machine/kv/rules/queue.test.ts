@@ -155,8 +155,62 @@ describe('queues', () => {
     expect(q.all()).toEqual({ ready: [3], taken: [], dead: [1] })
   })
 
-  it('recognize an id until enough others were pushed', () => {
+  it.each([0, 2])('recognize an id as long as its item is in the queue, with dedupe %d', dedupe => {
     const q = new Driver()
+    q.configure({ dedupe, maxAttempts: 1 })
+    const pushAll = (): number[] => ['dead', 'taken', 'ready', 'a', 'b', 'c'].map(id => q.push(id, id))
+    const first = pushAll()
+    q.release(q.take().lease)
+    q.take()
+    expect(pushAll()).toEqual(first)
+  })
+
+  it('keep the ids of the items that have finished last', () => {
+    const q = new Driver()
+    q.configure({ dedupe: 2 })
+    for (const id of ['slow', 'a', 'b', 'c']) q.push(id, id)
+    const { lease } = q.take()
+    q.ack(q.take(3).lease)
+    expect(q.push('again', 'slow')).toBe(1)
+    q.ack(lease)
+    expect(q.counters().ids).toBe(2)
+    expect(['slow', 'c', 'b'].map(id => q.push(id, id))).toEqual([1, 4, 5])
+  })
+
+  it('keep the ids of items from before set 15, and forget them after their ends', () => {
+    const q = new Driver()
+    q.kv.commandSet = 14
+    q.configure({ dedupe: 3 })
+    for (const id of ['done', 'a', 'b']) q.push(id, id)
+    q.ack(q.take().lease)
+    q.kv.commandSet = 15
+    const { lease } = q.take(2)
+    expect(q.push('again', 'done')).toBe(1)
+    for (let i = 0; i < 9; i++) {
+      q.push('v', `id${i}`)
+      q.ack(q.take().lease)
+    }
+    expect(['a', 'b', 'id8'].map(id => q.push(id, id))).toEqual([2, 3, 12])
+    q.ack(lease)
+    const ids = q.kv.rows({ from: keys.id(bytes('')), to: prefixEnd(keys.id(bytes(''))) })
+    expect(ids.map(({ key }) => text(key.subarray(keys.prefix.length + 1)))).toEqual(['a', 'b', 'id8'])
+    expect(q.counters().ids).toBe(3)
+  })
+
+  it('leave no id after their deletion, even if a program has deleted its item', () => {
+    const q = new Driver()
+    for (const id of ['done', 'orphan', 'waiting']) q.push(id, id)
+    q.ack(q.take().lease)
+    q.kv.apply({ type: 'delete', key: keys.item('ready', 2) })
+    q.run({ type: 'queue-purge', queue: 'q', table: 'ready', from: 0, to: 4 })
+    q.push('later', 'later')
+    while (q.ok({ type: 'queue-delete', queue: 'q', to: 4 }, 'counted').count > 0);
+    expect(['later', 'done', 'orphan', 'waiting'].map(id => q.push(id, id))).toEqual([4, 5, 6, 7])
+  })
+
+  it('recognize an id until enough others were pushed, before set 15', () => {
+    const q = new Driver()
+    q.kv.commandSet = 14
     q.configure({ dedupe: 2 })
     expect([q.push('a', 'x'), q.push('again', 'x'), q.push('b', 'y')]).toEqual([1, 1, 2])
     q.ack(q.take(2).lease)
@@ -166,8 +220,9 @@ describe('queues', () => {
     expect(q.take(9).items).toEqual(['c', 'a'])
   })
 
-  it('forget ids step by step after the limit was lowered', () => {
+  it('forget ids step by step after the limit was lowered, before set 15', () => {
     const q = new Driver()
+    q.kv.commandSet = 14
     for (let i = 0; i < 250; i++) q.push('v', `id${i}`)
     q.configure({ dedupe: 10 })
     expect(q.counters().ids).toBe(250)
@@ -182,8 +237,9 @@ describe('queues', () => {
     expect(q.kv.rows({ from: keys.id(bytes('')), to: prefixEnd(keys.id(bytes(''))) })).toEqual([])
   })
 
-  it('ignore ids with dedupe 0', () => {
+  it('ignore ids with dedupe 0, before set 15', () => {
     const q = new Driver()
+    q.kv.commandSet = 14
     for (let i = 0; i < 150; i++) q.push('v', `id${i}`)
     q.configure({ dedupe: 20 })
     expect(q.push('v', 'id149')).toBe(150)
@@ -322,6 +378,7 @@ describe('queues', () => {
     }
     // The place of the first id is read from a key, and may be very high, too.
     const driver = new Driver()
+    driver.kv.commandSet = 14
     driver.configure({ dedupe: 1 })
     driver.push('a', 'first')
     driver.kv.apply({ type: 'put', key: Buffer.concat([keys.order(1), u64(most)]), value: bytes('nobody') })
