@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { prefixEnd } from '../../src/base/bytes.js'
+import { CompactedError } from '../../src/errors.js'
 import { configKeys } from '../../src/recipes/config/config-rows.js'
 import { eventLogKeys } from '../../src/recipes/event-log/event-log-rows.js'
 import { World } from './support/world.js'
@@ -103,11 +104,18 @@ describe('the retention of an event log', () => {
     expect(warnings).toEqual([])
   })
 
-  it('has the default if nothing is stored, also after a merge has added many events', async () => {
-    expect(await grow(12)).toBe(10_000)
-    await add(5_000)
-    expect(await grow(11)).toBe(10_000)
-    expect(warnings).toEqual([])
+  it.each([undefined, '0'])('keeps all events if no number is stored: %s', async stored => {
+    if (stored !== undefined) await world.run(client.set(eventLogKeys(name).retention, stored))
+    expect([await grow(13), warnings]).toEqual([13_000, []])
+    expect(await grow(1, 2_000)).toBe(2_000)
+    await expect(world.run(client.eventLog(name).read({ after: 0 }))).rejects.toThrow(CompactedError)
+  })
+
+  it('is removed by Infinity', async () => {
+    await append(5, 10)
+    await append(1, Infinity)
+    await add(994)
+    expect([await grow(12), warnings]).toEqual([13_000, []])
   })
 
   it('is lowered with a warning, and never below the default for others', async () => {
@@ -132,18 +140,5 @@ describe('the retention of an event log', () => {
     await world.run(client.delete(eventLogKeys(name).retention))
     await append(1, 20)
     expect([await world.run(client.getText(eventLogKeys(name).retention)), warnings]).toEqual(['20', []])
-  })
-
-  it.each([[100_000, 21], [20_000, 26]])('is kept if an older version has kept %i', async (retain, thousands) => {
-    const before = await grow(thousands, retain)
-    await world.run(client.delete(eventLogKeys(name).retention))
-    expect(await grow(2)).toBe(before + 2_000)
-    expect(warnings).toEqual([expect.stringContaining('its retain is not stored')])
-  })
-
-  it('has the default if an older version has kept that', async () => {
-    await grow(12)
-    await world.run(client.delete(eventLogKeys(name).retention))
-    expect([await grow(1), warnings]).toEqual([10_000, []])
   })
 })

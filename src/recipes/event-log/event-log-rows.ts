@@ -5,7 +5,7 @@ import type { Row } from '../key-value.js'
 /**
  * The rows of an event log:
  *
- *   a                                      the option `retain` of the last appender that has passed it, or 0
+ *   a                                      the option `retain` of the last appender that has passed it, or 0 for all events
  *   e<index, 8 bytes><position, 2 bytes>   an event
  *   n                                      a counter: its version is the number of events ever appended
  *   c<number, 8 bytes>                     a checkpoint: the index of the event with that number

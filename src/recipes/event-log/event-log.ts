@@ -5,7 +5,7 @@ import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-row
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { Listening } from './event-log-listening.js'
 import { checkName, numberOfKey } from '../shared/names.js'
-import { decodeRetention, DEFAULT_RETENTION, encodeRetention, Retention } from '../shared/retention.js'
+import { decodeRetention, Retention } from '../shared/retention.js'
 import { handleWatchError, lacksRoom, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
@@ -17,8 +17,8 @@ import type { LogEvent } from './event-log-listening.js'
 
 export interface EventLogOptions {
   /**
-   * Number of events to keep: the newest, and up to a fifth more. At most 1,000,000. An append stores it with the log. Default: the stored
-   * number, and at least 10,000.
+   * Number of events to keep: the newest, and up to a fifth more. At most 1,000,000, or Infinity for all. An append stores it with the
+   * log. Default: all events. If a number is stored, the default is that number, but at least 10,000.
    */
   retain?: number | undefined
 }
@@ -43,9 +43,10 @@ const LAST = 10
 const TRIM = 1_000
 /** One in this many parts of `retain`: the log is trimmed each time that so many events were appended. */
 const PART = 10
-const RETAIN = { name: 'retain', fallback: 10_000, max: 1_000_000 }
+const RETAIN = { name: 'retain', fallback: 10_000, max: 1_000_000, keepsAll: true }
 
-const stepOf = (retain: number): number => Math.max(1, Math.floor(retain / PART))
+/** A log that keeps all events has checkpoints too, so that a later `retain` need not wait for new ones. */
+const stepOf = (retain: number): number => Math.max(1, Math.floor((retain === Infinity ? RETAIN.fallback : retain) / PART))
 
 /**
  * A log with two kinds of events. **Appended** events go through consensus. They are stored, and everyone reads them in the same order,
@@ -233,14 +234,9 @@ export class EventLog {
   async #settleRetention (number: number, row: Row | undefined): Promise<number> {
     const retention = this.#retention
     const stored = decodeRetention(row?.value)
-    let value = retention.toStore(stored)
-    if (value === undefined && stored === undefined && number % stepOf(RETAIN.fallback) === 0) {
-      if (await this.#hasMoreThan(RETAIN.fallback, number)) return retention.keptIfUnknown()
-      // From now on, more events than the default come from a merge or a failed trim, and not from an option.
-      value = encodeRetention(DEFAULT_RETENTION)
-    }
+    const value = retention.toStore(stored)
     if (value !== undefined && await this.#replaceRetention(row, value)) {
-      retention.warnIfLowered(stored, retention.given !== undefined && await this.#hasMoreThan(retention.given, number))
+      retention.warnIfLowered(stored, await this.#hasMoreThan(retention.kept(stored), number))
     }
     return retention.kept(stored)
   }

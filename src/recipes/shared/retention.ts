@@ -5,17 +5,18 @@ import { warnOnce } from '../../base/warn.js'
 /** The option by which a recipe keeps its old entries. */
 export interface RetentionOption {
   readonly name: string
+  /** Number of entries that a handle without the option keeps at least. */
   readonly fallback: number
   readonly max: number
+  /** All entries are kept until a number is stored, and the option may be Infinity. */
+  readonly keepsAll?: boolean
 }
 
 /** The last byte of the key of a stored retention. It sorts before the entries, so a merge imports it before them. */
 export const RETENTION_ROW = 'a'
 
-/** Stored in a log whose handles all use the default. A missing row could also mean that an older version has written the log. */
-export const DEFAULT_RETENTION = 0
-
-export const encodeRetention = (count: number): Uint8Array => utf8Bytes(String(count))
+/** Stored for Infinity. Versions up to 0.7.0 stored it in a log whose handles had no option. */
+const NO_LIMIT = 0
 
 /** Returns undefined if the row is missing, or another program has written something else there. */
 export function decodeRetention (value: Uint8Array | undefined): number | undefined {
@@ -34,24 +35,27 @@ export class Retention {
   /** @param what - names the data in messages, for example `The log "orders"` */
   constructor (private readonly option: RetentionOption, given: number | undefined, private readonly what: string) {
     this.given = given ?? undefined
+    if (this.given === Infinity && option.keepsAll === true) return
     if (this.given !== undefined) checkInteger(this.given, 1, option.max, option.name)
   }
 
   /** Returns the number of entries to keep: the handle's option, or else the larger of the stored number and the default. */
   kept (stored: number | undefined): number {
-    const { fallback, max } = this.option
+    const { fallback, max, keepsAll = false } = this.option
+    if (keepsAll && (stored ?? NO_LIMIT) === NO_LIMIT) return this.given ?? Infinity
     return this.given ?? Math.min(Math.max(stored ?? 0, fallback), max)
   }
 
   /** Returns the value that a write must store, if any. */
   toStore (stored: number | undefined): Uint8Array | undefined {
-    return this.given === undefined || this.given === stored ? undefined : encodeRetention(this.given)
+    const given = this.given === Infinity ? NO_LIMIT : this.given
+    return given === undefined || given === stored ? undefined : utf8Bytes(String(given))
   }
 
   /** Call this after a write has replaced the stored number. `hadMore`: there were more entries than this handle keeps. */
   warnIfLowered (stored: number | undefined, hadMore: boolean): void {
     const { given, option: { name }, what } = this
-    const wasGiven = stored !== undefined && stored !== DEFAULT_RETENTION
+    const wasGiven = stored !== undefined && stored !== NO_LIMIT
     if (given === undefined || !(wasGiven ? given < stored : hadMore)) return
     const before = wasGiven ? `${name}: ${stored}` : `a larger ${name}`
     warnOnce('RAFTMESH_RETENTION', `${what} had ${before}, and this handle has lowered it to ${given}, so older entries are ` +
