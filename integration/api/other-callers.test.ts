@@ -43,13 +43,11 @@ it('the number of permits can change without a stop, as the guide says', async (
   }
 })
 
-it('a schedule from AWS gets a warning over HTTP', async () => {
-  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  const put = async (schedule: string): Promise<unknown> => {
-    return (await http.json(`/v1/cron/noon?ns=${NS}`, { method: 'PUT', body: { schedule, delivery: 'at-most-once' } })).warning
+it('a schedule from AWS is refused over HTTP', async () => {
+  const put = async (schedule: string): Promise<number> => {
+    return await http.status(`/v1/cron/noon?ns=${NS}`, { method: 'PUT', body: { schedule, delivery: 'at-most-once' } })
   }
-  expect([await put('0 13 * * ? *'), await put('0 13 * * *')]).toEqual([expect.stringContaining('write "0 13 * * *"'), undefined])
-  expect(warning).toHaveBeenCalledOnce()
+  expect([await put('0 13 * * ? *'), await put('0 13 * * *')]).toEqual([400, 200])
 })
 
 it('names that become one cause a warning', async () => {

@@ -1,6 +1,8 @@
 import { Readable } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { dialectWarning } from '../../src/recipes/cron/dialects.js'
+import { ConflictError, InvalidArgumentError } from '../../src/errors.js'
+import { jobKey } from '../../src/recipes/cron/rows.js'
+import { dialectError } from '../../src/recipes/cron/dialects.js'
 import { ticksOf } from '../../src/recipes/cron/schedule.js'
 import { importEntries } from '../../src/recipes/import/import-entries.js'
 import { parseEntries } from '../../src/recipes/import/parse-entries.js'
@@ -21,12 +23,39 @@ beforeEach(() => {
 afterEach(() => { world.close() })
 
 const delivery = 'at-most-once'
+const refusalOf = (cron: string, timeZone: string): string | undefined => dialectError({ cron, timeZone })?.message
 
 describe('a schedule of another tool', () => {
-  it('keeps its meaning, and causes a warning', async () => {
-    const { next } = await world.run(client.cron.add({ name: 'j', schedule: '0 12 * * ? *', delivery }))
-    expect(Number(next) - world.clock.wall()).toBeLessThanOrEqual(3_600_000)
-    expect(warnings).toEqual([expect.stringMatching(/second 0, minute 12, hour \*\. If it is a schedule from AWS.* write "0 12 \* \* \*"$/)])
+  const AWS = '0 12 * * ? *'
+
+  it('is refused as new input', async () => {
+    const job = { name: 'j', schedule: AWS, delivery } as const
+    const advice = /second 0, minute 12, hour \*\. If it is a schedule from AWS.* write "0 12 \* \* \*"/
+    for (const ifExists of [undefined, 'replace', 'keep'] as const) await expect(world.run(client.cron.add(job, { ifExists }))).rejects.toThrow(advice)
+    expect(await world.run(client.cron.list())).toEqual([])
+    await world.run(client.cron.add({ ...job, schedule: '0 12 * * * *' }))
+    await expect(world.run(client.cron.add(job, { ifExists: 'replace' }))).rejects.toThrow(advice)
+    await expect(world.run(client.cron.update('j', { timeZone: 'BST' }))).rejects.toThrow(InvalidArgumentError)
+  })
+
+  it.each([[AWS, 'UTC'], ['0 0 */2 * FRI', 'UTC'], ['@daily', 'BST']])('stays if it is stored: %s in %s', async (schedule, timeZone) => {
+    const job = { name: 'j', schedule, timeZone, delivery } as const
+    await world.run(client.cron.add({ ...job, schedule: '@daily', timeZone: 'UTC' }))
+    const stored = JSON.parse(await world.run(client.getText(jobKey('j'))) ?? '') as object
+    await world.run(client.set(jobKey('j'), JSON.stringify({ ...stored, schedule: { cron: schedule, timeZone } })))
+    for (const ifExists of ['replace', 'update', 'keep'] as const) {
+      expect(await world.run(client.cron.add(job, { ifExists }))).toMatchObject({ schedule, timeZone, version: 2 })
+    }
+    await expect(world.run(client.cron.add(job))).rejects.toThrow(ConflictError)
+    expect(await world.run(client.cron.pause('j'))).toMatchObject({ schedule, paused: true })
+  })
+
+  it.each([
+    ['0 0 */2 * FRI', '0 0 */2 * +FRI', '0 0 1-31/2 * FRI'],
+    ['0 0 0 1-7 * */7', '0 0 0 1-7 * +*/7', '0 0 0 1-7 * 0-6/7']
+  ])('%s is refused, because cron would require both days to match', (given, both, either) => {
+    expect(refusalOf(given, 'UTC')).toContain(`as in cron, write "${both}". For the days that match either, write "${either}"`)
+    for (const cron of [both, either, '0 0 */2 * *', '0 0 * * */2']) expect(refusalOf(cron, 'UTC')).toBeUndefined()
   })
 
   it.each([
@@ -37,8 +66,8 @@ describe('a schedule of another tool', () => {
     ['0 0 12 ? * 6L', '0 0 12 ? * FRIL', '2027-01-29T12:00'],
     ['0 12 ? * 1,7', '0 12 ? * SUN,SAT', '2027-01-02T12:00']
   ])('%s is translated to %s', (given, cron, first) => {
-    expect(dialectWarning(given, 'UTC')).toContain(`write "${cron}"`)
-    expect(dialectWarning(cron, 'UTC')).toBeUndefined()
+    expect(refusalOf(given, 'UTC')).toContain(`write "${cron}"`)
+    expect(refusalOf(cron, 'UTC')).toBeUndefined()
     expect(ticksOf({ cron, timeZone: 'UTC' }).next(Date.UTC(2027, 0, 1))).toBe(Date.parse(`${first}Z`))
   })
 
@@ -48,9 +77,9 @@ describe('a schedule of another tool', () => {
   })
 
   it('is not suspected without a sign of it', () => {
-    for (const cron of ['0 12 * * *', '0 12 * * * *', '0 0 12 * * ?', '0 0 12 * * 2', '0 0 12 ? * 0-4', '@daily']) expect(dialectWarning(cron, 'UTC')).toBeUndefined()
-    for (const zone of ['utc', 'CET', 'Europe/London']) expect(dialectWarning('@daily', zone)).toBeUndefined()
-    expect(dialectWarning('@daily', 'BST')).toContain('is read as Asia/Dhaka')
+    for (const cron of ['0 12 * * *', '0 12 * * * *', '0 0 12 * * ?', '0 0 12 * * 2', '0 0 12 ? * 0-4', '@daily']) expect(refusalOf(cron, 'UTC')).toBeUndefined()
+    for (const zone of ['utc', 'CET', 'Europe/London']) expect(refusalOf('@daily', zone)).toBeUndefined()
+    expect(refusalOf('@daily', 'BST')).toContain('would be read as Asia/Dhaka')
   })
 })
 

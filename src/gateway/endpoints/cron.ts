@@ -3,7 +3,6 @@ import { ConflictError, NotFoundError } from '../../errors.js'
 import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, durationSchema, optionalBytes, queryFlag, queryNumber, timeSchema, toBytesFields } from '../schemas.js'
-import { dialectWarning } from '../../recipes/cron/dialects.js'
 import { jobKey } from '../../recipes/cron/rows.js'
 import { checkExistence, failedExistence } from '../preconditions.js'
 import { json, noContent } from '../reply.js'
@@ -62,14 +61,12 @@ const job = settings.extend({
   next: time.optional().describe('When the job is due next. Absent while it is paused'),
   aheadBy: z.int().optional().describe('Only if the job rests because a clock was ahead: for how many more ms its ticks are decided'),
   overdueBy: z.int().optional().describe('Only in a GET, if the job has no worker and has been due for more than 10 s: for how many ms'),
-  skipped: z.int().describe('Number of ticks that were skipped'),
-  warning: z.string().optional().describe('Only if the schedule seems to come from another tool: how it is read, and what to write')
+  skipped: z.int().describe('Number of ticks that were skipped')
 })
 
 function toJobJson ({ schedule, next, data, decidedUpTo: _, skips: __, ...rest }: Job): object {
   const plain = typeof schedule === 'object' && 'at' in schedule ? { at: timeOf(schedule.at) } : schedule
-  const warning = typeof schedule === 'string' ? dialectWarning(schedule, rest.timeZone) : undefined
-  return { ...rest, schedule: plain, next: timeOf(next), warning, ...toBytesFields('data', data) }
+  return { ...rest, schedule: plain, next: timeOf(next), ...toBytesFields('data', data) }
 }
 
 function toRunJson ({ tick, state, attempt, startedAt, endedAt, error }: Run): object {

@@ -5,6 +5,7 @@ import { checkConditions } from '../../base/conditions.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
+import { dialectError } from './dialects.js'
 import { checkExtraRun, extraTick, withExtraRun } from './extra-run.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob, withLimit } from './job.js'
 import { overdueBy } from './overdue.js'
@@ -59,7 +60,7 @@ export class Cron implements CronApi {
       try {
         return await this.#change(name, { signal }, (definition, now) => {
           // A deploy must not end an operator's pause.
-          if (ifExists === 'replace') return newDefinition({ ...own, paused: own.paused ?? definition.paused }, now)
+          if (ifExists === 'replace') return newDefinition({ ...own, paused: own.paused ?? definition.paused }, now, definition)
           return ifExists === 'keep' ? definition : changedDefinition(definition, given, now)
         })
       } catch (error) {
@@ -75,6 +76,10 @@ export class Cron implements CronApi {
     const now = this.context.clock.wall()
     const definition = newDefinition(job, now)
     const { name } = job
+    const refusal = dialectError(definition.schedule)
+    // A stored job may have this schedule, and programs declare their jobs at each start.
+    if (refusal !== undefined && await this.#known(name, signal) !== undefined) return undefined
+    if (refusal !== undefined) throw refusal
     const { succeeded } = await this.context.kv.txn({
       compare: [{ key: jobKey(name), exists: false }],
       then: [
@@ -231,6 +236,8 @@ export class Cron implements CronApi {
       if (version !== undefined && job.version !== version) throw otherVersion(name, version, job.version)
       const now = this.context.clock.wall()
       const definition = to(job.record, now)
+      const refusal = sameSchedule(job.record.schedule, definition.schedule) ? undefined : dialectError(definition.schedule)
+      if (refusal !== undefined) throw refusal
       const unpaused = setsPause || !definition.paused ? undefined : progress.record.unpaused
       // Many processes may declare the same job at once. Nothing is written, so they do not get in each other's way.
       const isSame = encodeRecord(definition) === encodeRecord(job.record) && unpaused === progress.record.unpaused

@@ -1,4 +1,6 @@
 import { quote } from '../../base/arguments.js'
+import { InvalidArgumentError } from '../../errors.js'
+import type { StoredSchedule } from './schedule.js'
 
 /** AWS and Quartz number these from 1. Cron numbers them from 0. */
 const DAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
@@ -14,10 +16,11 @@ const ZONE_NAME = /^(UTC|GMT|(Africa|America|Antarctica|Arctic|Asia|Atlantic|Aus
 /** An abbreviation or an offset. Either may stand for another zone than its writer means. */
 const ZONE_SHORTHAND = /^((?!GMT)[A-Z]{2,4}T|MSK|(GMT|UTC)[+-]\d.*|[+-]\d\d:?\d\d)$/
 
-/** Returns a warning if a schedule seems to come from another tool, in which it has another meaning. */
-export function dialectWarning (expression: string, timeZone: string): string | undefined {
-  const warnings = [aboutFields(expression), aboutZone(timeZone)].filter(text => text !== undefined)
-  return warnings.length === 0 ? undefined : warnings.join('. ')
+/** Returns the error for a schedule that has another meaning in the tool that it seems to come from, or undefined for any other. */
+export function dialectError (schedule: StoredSchedule): InvalidArgumentError | undefined {
+  if (!('cron' in schedule)) return undefined
+  const reasons = [aboutFields(schedule.cron) ?? aboutDays(schedule.cron), aboutZone(schedule.timeZone)].filter(text => text !== undefined)
+  return reasons.length === 0 ? undefined : new InvalidArgumentError(reasons.join('. '))
 }
 
 /** Returns what to write instead of an expression of AWS, or undefined if it is none. */
@@ -50,19 +53,32 @@ function aboutFields (expression: string): string | undefined {
   const aws = adviceForAws(expression)
   if (aws !== undefined) {
     const [second, minute, hour] = fields.map(field => field.replace('?', '*'))
-    return `The schedule "${expression}" is read with seconds in front: second ${second}, minute ${minute}, hour ${hour}. ${aws}`
+    return `The schedule "${expression}" would be read with seconds in front: second ${second}, minute ${minute}, hour ${hour}. ` +
+      `${aws}. Otherwise write * in the place of ?`
   }
   const weekdays = fields.at(-1) ?? ''
   if (fields.at(-3) !== '?' || withNames(weekdays) === weekdays || weekdays.includes('0')) return undefined
-  return `The schedule "${expression}" is read with 1 for Monday. If it comes from Quartz or AWS, where 1 is Sunday, write ` +
+  return `The schedule "${expression}" would be read with 1 for Monday. If it comes from Quartz or AWS, where 1 is Sunday, write ` +
     `"${[...fields.slice(0, -1), withNames(weekdays)].join(' ')}". Otherwise write * in the place of ?`
+}
+
+/** Vixie cron requires both fields of days to match if one begins with `*`. Other tools, and the parser, require either. */
+function aboutDays (expression: string): string | undefined {
+  const fields = fieldsOf(expression)
+  const [days, months, weekdays] = fields.slice(-3)
+  if (fields.length < 5 || weekdays.startsWith('+') || [days, weekdays].some(field => field === '*' || field === '?')) return undefined
+  if (!days.startsWith('*') && !weekdays.startsWith('*')) return undefined
+  const written = (...last: string[]): string => `"${[...fields.slice(0, -3), ...last].join(' ')}"`
+  return `The schedule "${expression}" runs on different days in different tools. For the days that match both the day of month and ` +
+    `the day of week, as in cron, write ${written(days, months, `+${weekdays}`)}. For the days that match either, write ` +
+    written(days.replace('*', '1-31'), months, weekdays.replace('*', '0-6'))
 }
 
 function aboutZone (timeZone: string): string | undefined {
   if (!/^[a-z]{3}$/i.test(timeZone) || CLEAR_ZONES.test(timeZone)) return undefined
   const read = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
   const meaning = read.includes('/') ? read : 'a zone without summer time'
-  return `The time zone "${timeZone}" is read as ${meaning}. Write the IANA name of the zone that you mean, such as Europe/London`
+  return `The time zone "${timeZone}" would be read as ${meaning}. Write the IANA name of the zone that you mean, such as Europe/London`
 }
 
 const fieldsOf = (expression: string): string[] => expression.trim().split(/\s+/)

@@ -4,13 +4,14 @@ import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, de
 import { warnIfUnixSeconds } from '../shared/unix-seconds.js'
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
-import { dialectWarning } from './dialects.js'
 import { ticksOfJob } from './next-tick.js'
 import { advanced, aheadBy, rewound } from './rewind.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import { warnOnce } from '../../base/warn.js'
 import type { StoredSchedule } from './schedule.js'
-import type { Definition, Job, JobOptions, JobProgress, NewJob, RemovableOptions, Schedule, SkipReason, StoredSkip } from './types.js'
+import type {
+  Definition, Delivery, Job, JobOptions, JobProgress, Missed, NewJob, RemovableOptions, Schedule, SkipReason, StoredSkip
+} from './types.js'
 import type { Changes } from '../key-value.js'
 import type { Duration } from '../../base/values.js'
 
@@ -27,12 +28,23 @@ const MAX_RETRIES = 1_000_000
 const MAX_TIME = 8.64e15
 const MAX_MS = 365 * 24 * 3_600_000
 
-/** Checks a new job and fills in the defaults. */
-export function newDefinition (job: RemovableOptions<NewJob>, now: number): Definition {
+/** Checks a new job and fills in the defaults. `old`: the job that it replaces. */
+export function newDefinition (job: RemovableOptions<NewJob>, now: number, old?: Definition): Definition {
   checkOptions(job, ['name', ...OPTIONS], 'the options of a job')
   checkName(job.name, 'The name of a job')
   if (job.delivery === undefined) throw new InvalidArgumentError('A job needs a delivery: choose "at-most-once" or "at-least-once"')
-  return complete(withoutNulls({ ...job, retries: toRetries(job.retries) }), toSchedule(job.schedule, job.timeZone ?? undefined, now))
+  const options = withoutNulls({ ...job, retries: toRetries(job.retries), ...missedOf(job.missed, job.delivery, old) })
+  return complete(options, toSchedule(job.schedule, job.timeZone ?? undefined, now))
+}
+
+/**
+ * Returns the option `missed`, or its default. An `at-least-once` job that was stored with the default `skip` keeps it, because
+ * declaring a job again must not change it.
+ */
+function missedOf (given: Missed | null | undefined, delivery: Delivery, old?: Definition): Pick<Definition, 'missed' | 'skipIsChosen'> {
+  if (given !== undefined && given !== null) return { missed: given, skipIsChosen: given === 'skip' || undefined }
+  const hasOldDefault = old?.delivery === delivery && old.missed === 'skip' && old.skipIsChosen !== true
+  return { missed: delivery === 'at-least-once' && !hasOldDefault ? 'once' : 'skip', skipIsChosen: undefined }
 }
 
 /** Applies changes to a job. Options that are undefined stay as they are, and those that are null get their defaults. */
@@ -46,7 +58,11 @@ export function changedDefinition (old: Definition, changes: Changes<RemovableOp
   const timeZone = given.timeZone ?? (keepsZone ? was.timeZone : undefined)
   const isSame = (given.schedule ?? undefined) === undefined && given.timeZone === undefined
   const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(toRetries(given.retries) ?? {}) }
-  const options = withoutNulls({ ...old, data: fromBase64(old.data), ...given, schedule, retries })
+  const delivery = given.delivery ?? old.delivery
+  // A job that becomes `at-least-once` must not inherit the default of the other delivery.
+  const staysMissed = given.missed === undefined && (delivery === old.delivery || old.missed !== 'skip' || old.skipIsChosen === true)
+  const missed = staysMissed ? {} : missedOf(given.missed, delivery, old)
+  const options = withoutNulls({ ...old, data: fromBase64(old.data), ...given, schedule, retries, ...missed })
   return complete(options, isSame ? was : toSchedule(schedule, timeZone, now))
 }
 
@@ -81,7 +97,7 @@ export function withLimit (definition: Definition, { maxExpiries }: JobProgress)
 
 /** Converts a stored job to what users see. */
 export function viewJob (name: string, definition: Definition, version: number, progress: JobProgress, now: number): Job {
-  const { schedule, data, ...rest } = definition
+  const { schedule, data, skipIsChosen: _chosen, ...rest } = definition
   const present = settled(definition, progress, now)
   const { cursor, skipped, skips = [] } = present
   const ticks = ticksOfJob(schedule, present)
@@ -159,7 +175,9 @@ function restarted ({ schedule }: Definition, progress: JobProgress, now: number
   return { ...(now > cursor ? advanced(rest, now, now) : rest), ...start, next: restart === 'pause' ? rest.next : undefined }
 }
 
-function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule: StoredSchedule): Definition {
+function complete (
+  options: Omit<JobOptions, 'schedule' | 'timeZone'> & Pick<Definition, 'skipIsChosen'>, schedule: StoredSchedule
+): Definition {
   const { max = 5, backoff = 1_000, maxBackoff = 60_000, ...unknown } = options.retries ?? {}
   checkOptions(unknown, [], 'retries')
   const bytes = toBytes(options.data ?? '', 'data')
@@ -182,7 +200,8 @@ function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule:
     history: checkInteger(options.history ?? 20, 0, MAX_HISTORY, 'history'),
     paused: checkBoolean(options.paused, false, 'paused'),
     ...(options.timeout === undefined ? {} : { timeout: checkSpan(options.timeout, 'timeout') }),
-    ...(maxExpiries === 0 ? {} : { maxExpiries })
+    ...(maxExpiries === 0 ? {} : { maxExpiries }),
+    ...(options.skipIsChosen === true && options.delivery === 'at-least-once' ? { skipIsChosen: true } : {})
   }
 }
 
@@ -208,8 +227,6 @@ function toCron (cron: string, timeZone: string, now: number): StoredSchedule {
   checkCron(cron, timeZone)
   const schedule = { cron, timeZone }
   if (ticksOf(schedule).next(now) === undefined) throw new InvalidArgumentError(`"${cron}" is never due: choose a date that exists`)
-  const warning = dialectWarning(cron, timeZone)
-  if (warning !== undefined) warnOnce('RAFTMESH_CRON_DIALECT', warning)
   return schedule
 }
 

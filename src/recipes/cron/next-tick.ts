@@ -5,13 +5,10 @@
  * tick in the place of its *twin*, which is the same time of day by the rules of that scheduler.
  */
 import { ticksOutside } from './rewind.js'
-import { ticksOf } from './schedule.js'
+import { ticksOf, zoneOfFixedTimes } from './schedule.js'
+import { offsetAt } from './time-zones.js'
 import type { StoredSchedule, Ticks } from './schedule.js'
 import type { JobProgress } from './types.js'
-
-const MAX_FORMATS = 1_000
-/** Formats by time zone. Making one takes longer than a step of a job. */
-const formats = new Map<string, Intl.DateTimeFormat>()
 
 /** Returns the ticks that a job has with this progress. `own`: those of its schedule, if the caller has them already. */
 export function ticksOfJob (schedule: StoredSchedule, progress: JobProgress, own = ticksOf(schedule, progress.from)): Ticks {
@@ -37,19 +34,4 @@ function withFixedTick (schedule: StoredSchedule, { cursor, next, restart, rewin
   if (own.next(cursor) === tick && twin === tick) return own
   if (own.next(twin - 1) !== twin) return own
   return { next: after => after >= cursor && after < tick ? tick : own.next(after < cursor ? after : Math.max(after, twin)) }
-}
-
-/** A schedule with `*` or a step in its time follows the elapsed time, as it does when the clocks change. */
-function zoneOfFixedTimes (schedule: StoredSchedule): string | undefined {
-  if (!('cron' in schedule) || schedule.timeZone === 'UTC') return undefined
-  const time = schedule.cron.trim().split(/\s+/).slice(0, -3).join(' ')
-  return /[*/?]/.test(time) || /^\s*@hourly/i.test(schedule.cron) ? undefined : schedule.timeZone
-}
-
-/** Returns by how many ms the clocks of a zone are ahead of UTC. */
-function offsetAt (timeZone: string, time: number): number {
-  const format = formats.get(timeZone) ?? new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' })
-  if (formats.size < MAX_FORMATS) formats.set(timeZone, format)
-  const [, sign, hours = '0', minutes = '0'] = /GMT(?:([+\u2212-])(\d+):(\d+))?/.exec(format.format(time)) ?? []
-  return (sign === '+' || sign === undefined ? 1 : -1) * (60 * Number(hours) + Number(minutes)) * 60_000
 }

@@ -2,6 +2,7 @@ import { Cron } from 'croner'
 import { quote } from '../../base/arguments.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { adviceForAws, adviceForZone } from './dialects.js'
+import { firstReached, offsetAt } from './time-zones.js'
 
 /** A schedule as it is stored. Times are in ms since 1970. */
 export type StoredSchedule =
@@ -15,6 +16,8 @@ export interface Ticks { next: (after: number) => number | undefined }
 export const MIN_EVERY_MS = 1_000
 
 const FIRST_GAP_MS = 60_000
+/** The parser finds no tick after this time. Other programs may write a cursor that is too late for a time zone. */
+const LAST_TIME = Date.UTC(10_000, 0)
 
 /** Returns the ticks of a schedule. `from` is the start of an interval: its ticks are `from + n * every`, with n from 1. */
 export function ticksOf (schedule: StoredSchedule, from = 0): Ticks {
@@ -30,17 +33,45 @@ export function ticksOf (schedule: StoredSchedule, from = 0): Ticks {
       }
     }
   }
-  const cron = parse(schedule.cron, schedule.timeZone)
+  const zone = zoneOfFixedTimes(schedule)
+  const own = parse(schedule.cron, zone === undefined ? schedule.timeZone : 'UTC')
+  const ticks = zone === undefined ? own : fixedTimesIn(zone, own)
   // Computing a tick takes 0.1 ms, and a waiting job asks for the same one again and again.
   let last: { readonly after: number, readonly tick: number | undefined } | undefined
   return {
     next: after => {
       if (last?.after === after) return last.tick
-      const found = cron.nextRun(new Date(after))?.getTime()
+      const found = ticks.next(after)
       // Protects against a parser that returns the same tick again at a clock change. That tick would be run forever.
       const tick = found !== undefined && found > after ? found : undefined
       last = { after, tick }
       return tick
+    }
+  }
+}
+
+/**
+ * Returns the time zone of a schedule with fixed times of day, if its clocks can change. As in Vixie cron, a schedule whose minute or hour
+ * begins with `*` has none, and follows the elapsed time.
+ */
+export function zoneOfFixedTimes (schedule: StoredSchedule): string | undefined {
+  if (!('cron' in schedule) || schedule.timeZone === 'UTC' || /^\s*@hourly/i.test(schedule.cron)) return undefined
+  return schedule.cron.trim().split(/\s+/).slice(-5, -3).some(field => /^[*?]/.test(field)) ? undefined : schedule.timeZone
+}
+
+/**
+ * Moves ticks in UTC to the same times of day in a zone. A time that the clocks jump over is due right after the gap, and one that they
+ * show twice is due once. The parser's own rule loses a tick in a gap that ends at midnight, and one of a range with a step.
+ */
+function fixedTimesIn (zone: string, readings: Ticks): Ticks {
+  return {
+    next: after => {
+      if (after > LAST_TIME) return undefined
+      for (let reading = readings.next(after + offsetAt(zone, after)); reading !== undefined; reading = readings.next(reading)) {
+        const tick = firstReached(zone, reading)
+        if (tick > after) return tick
+      }
+      return undefined
     }
   }
 }
@@ -128,10 +159,7 @@ export function isTimeZone (name: string): boolean {
   return true
 }
 
-/**
- * With `no-wildcard`, a fixed time that does not exist on a day (when clocks go forward) runs right after the gap, and one that exists
- * twice runs once, as in Vixie cron.
- */
-function parse (expression: string, timeZone: string): Cron {
-  return new Cron(expression.trim(), { timezone: timeZone, paused: true, fixedTimeRule: 'no-wildcard' })
+function parse (expression: string, timeZone: string): Ticks {
+  const cron = new Cron(expression.trim(), { timezone: timeZone, paused: true })
+  return { next: after => cron.nextRun(new Date(after))?.getTime() }
 }

@@ -47,7 +47,7 @@ export interface JobOptions {
   /** IANA name of the time zone of a cron expression. Default `UTC`. */
   readonly timeZone?: string | undefined
   readonly delivery: Delivery
-  /** Default `skip`. */
+  /** Default `once` for an `at-least-once` job, and otherwise `skip`. */
   readonly missed?: Missed | undefined
   /** Time in ms after which a tick counts as missed. Default 30,000. */
   readonly grace?: Duration | undefined
@@ -276,6 +276,8 @@ export interface Definition {
   readonly timeout?: number
   /** Absent for no limit. See {@link JobProgress.maxExpiries}. */
   readonly maxExpiries?: number
+  /** Set if an `at-least-once` job has asked for `missed: 'skip'`. Up to 0.7.0, that was the default. Those clients drop the field. */
+  readonly skipIsChosen?: true | undefined
 }
 
 /** How far the schedule of a job is processed. The scheduler writes it in every transaction, so that concurrent schedulers conflict. */

@@ -78,7 +78,7 @@ describe('a single time', () => {
   })
 
   it('that is missed causes a warning', async () => {
-    await add()
+    await add({ missed: 'skip' })
     await world.advance(60_000)
     await world.run(world.work(client, 'j'))
     await world.advance(60_000)

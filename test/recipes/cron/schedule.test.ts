@@ -73,6 +73,15 @@ describe('cron expressions', () => {
     expect(take(cron('*/30 2 * * *', 'America/New_York'), '2025-03-08T12:00:00Z', 1)).toEqual(['2025-03-10T06:00:00Z'])
   })
 
+  it.each([
+    ['30 23 * * SAT', 'America/Nuuk', '2025-03-29T12:00:00Z', ['2025-03-30T01:00:00Z', '2025-04-06T00:30:00Z']],
+    ['30 2-22/4 * * *', 'Europe/Berlin', '2025-03-30T00:00:00Z', ['2025-03-30T01:00:00Z', '2025-03-30T04:30:00Z']],
+    ['30 2-22/4 * * *', 'Europe/Berlin', '2025-10-26T00:00:00Z', ['2025-10-26T00:30:00Z', '2025-10-26T05:30:00Z']],
+    ['*/30 30 2 * * *', 'Europe/Berlin', '2025-03-30T00:00:00Z', ['2025-03-30T01:00:00Z', '2025-03-31T00:30:00Z']]
+  ])('run %s in %s once when the clocks change after %s', (expression, zone, from, ticks) => {
+    expect(take(cron(expression, zone), from, 2)).toEqual(ticks)
+  })
+
   it('run a fixed time that a day has twice only once, but an hourly one in both hours', () => {
     expect(take(cron('30 1 * * *', 'America/New_York'), '2025-11-01T12:00:00Z', 2)).toEqual(['2025-11-02T05:30:00Z', '2025-11-03T06:30:00Z'])
     expect(take(cron('30 1 * * *', 'America/New_York'), '2025-11-02T05:45:00Z', 1)).toEqual(['2025-11-03T06:30:00Z'])
