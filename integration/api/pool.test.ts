@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createNode, InvalidArgumentError, InvalidNamespaceError, NotFoundError, QuotaExceededError, UnknownNamespaceError } from '../../src/index.js'
+import { ConflictError, createNode, InvalidArgumentError, InvalidNamespaceError, NotFoundError, QuotaExceededError, UnknownNamespaceError } from '../../src/index.js'
 import { POOL, PoolNodes } from '../../test/support/pool-nodes.js'
 
 let nodes: PoolNodes
@@ -21,6 +21,23 @@ describe('a pool', () => {
     const small = await (await outsider.pool(POOL)).open('small', { quota: { keys: 1 } })
     await small.set('a', '1')
     await expect(small.set('b', '2')).rejects.toThrow(QuotaExceededError)
+  })
+
+  it('refuses settings that an existing name does not have', async () => {
+    const { pool } = nodes.get('a')
+    const tenant = await pool.open('cleo', { quota: { bytes: '1KiB' } })
+    for (const options of [{ quota: { keys: 9 } }, { quota: {}, create: false }, { preset: 'global' }] as const) {
+      await expect(pool.open('cleo', options)).rejects.toThrow(ConflictError)
+    }
+    await tenant.setQuota({ keys: 9 })
+    for (const quota of [{ bytes: 1_024 }, { keys: 9 }, undefined]) expect(await pool.open('cleo', { quota })).toBe(tenant)
+  })
+
+  it('is not ready for a node that asks for another number of replicas', async () => {
+    await using outsider = await createNode({ bootstrap: nodes.get('b').node.addresses() })
+    const pool = await outsider.pool(POOL, { replicas: 5 })
+    await pool.list()
+    await expect.poll(async () => await pool.ready({ timeout: 200 }).catch(String), { timeout: 20_000 }).toContain('set the option replicas to 3')
   })
 
   it('deletes a namespace, whose name is another group afterwards', async () => {

@@ -83,6 +83,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/, and set timeZone to /g, ', and set --time-zone to ', ', and set "timeZone" to '],
   [/restore it with replace/g, 'restore it with --replace'],
   [/recover it with force/g, 'recover it with --force', 'recover it with "force": true'],
+  [/and change it with setQuota\(\)/g, 'and change it with "raftmesh quota"', 'and change it with PUT /v1/quota'],
   [/set the option replicas to (\w+)/g, 'use --replicas $1'],
   [/open it again with directory\.clusterId '(\w+)'/g, 'start this node with --pool-cluster $1', `${OPERATOR} choose the directory $1`],
   [/To begin a new one, call node\.pool\(\) again/g, 'To begin a new one, restart its nodes'],

@@ -37,7 +37,7 @@ export interface PoolDirectoryOptions extends Pick<JoinOptions, 'bootstrap' | 'p
 
 /** Options of `pool`. The signal aborts only the call itself. */
 export interface PoolOptions extends AbortOptions {
-  /** Number of copies of each namespace: 1, 3, 5, 7 or 9. The value of the first node is stored, and applies to all. Default 3. */
+  /** Number of copies of each namespace: 1, 3, 5, 7 or 9. The first node decides, and `ready` fails on a node with another. Default 3. */
   replicas?: number | undefined
   /** Rack, room or region of this node. The copies of a namespace are spread over as many zones as possible. Default: none. */
   zone?: string | undefined
@@ -188,7 +188,8 @@ export interface Pool extends AsyncDisposable, PoolRestoreOperations {
    *
    * @param name - letters, digits, ".", "_" and "-"
    * @throws InvalidNamespaceError; UnknownNamespaceError if the name is new and `create` is false; UnavailableError if the pool has too
-   * few nodes, or its directory has no majority and this node has never opened the name
+   * few nodes, or its directory has no majority and this node has never opened the name; ConflictError if the name exists with another
+   * `preset`, or if `quota` is neither its first nor its present one
    *
    * @example
    *

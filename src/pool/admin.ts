@@ -7,6 +7,7 @@ import { isTransient } from '../base/failures.js'
 import { adoptionAlarms } from './adoption-alarms.js'
 import { BackupRequest } from './backup-request.js'
 import { adoptionOf, deleted, Directory, findNode, nameIn, NODES, PLACEMENTS, PLANNER, versioned, without } from './directory.js'
+import { checkHasSettings } from './first-settings.js'
 import { checkSettings } from './options.js'
 import { isShort } from './planned-load.js'
 import { OVERDUE, overdueAlarms } from './overdue.js'
@@ -56,7 +57,10 @@ export class PoolAdmin {
   /** Creates a namespace unless it exists. Resolves once it can be used. */
   async create (name: string, options: PoolNamespaceSettings & AbortOptions = {}): Promise<PoolPlacement> {
     checkOptions(options, ['quota', 'preset', 'signal'], 'the options of create')
-    return this.#view(name, await this.ensure(name, checkSettings(options), options))
+    const given = checkSettings(options)
+    const placement = await this.ensure(name, given, options)
+    checkHasSettings(this.#directory.namespaceOf(name), given, placement.settings ?? {})
+    return this.#view(name, placement)
   }
 
   /** Like {@link create}, and returns the placement as it is stored. */

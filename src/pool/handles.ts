@@ -5,6 +5,7 @@ import { LinkedSignal } from '../base/async/signals.js'
 import { isTransient } from '../base/failures.js'
 import { FOR_POOL } from '../api/pool-hooks.js'
 import { NODES } from './directory.js'
+import { checkHasSettings, isSameQuota } from './first-settings.js'
 import { keyOption } from '../api/protections.js'
 import type { PoolAdmin } from './admin.js'
 import type { Directory, NodeRecord, Placement } from './directory.js'
@@ -28,6 +29,10 @@ export interface Location { readonly id: string, readonly nodes: readonly string
 interface Opened {
   location: Location
   checkedAt: number
+  /** The first settings. Absent while the directory has been silent. */
+  settings?: PoolNamespaceSettings
+  /** A later quota that the namespace had when `open` named it. */
+  laterQuota?: PoolNamespaceSettings['quota']
   /** The handle of `open`. The node keeps it alive until it rests, and from then on only the program does. */
   shared?: WeakRef<Client>
 }
@@ -56,6 +61,22 @@ export class Handles {
     // The name was deleted or the pool was closed meanwhile, so nothing else would close this handle.
     if (this.#opened.get(name) !== opened) await client.close()
     return client
+  }
+
+  /** Refuses settings that an open name does not have. Its first quota counts, and so does its present one. */
+  async checkSettings (name: string, client: Client, given: PoolNamespaceSettings, { signal }: AbortOptions): Promise<void> {
+    const opened = this.#opened.get(name)
+    if (opened?.settings === undefined) return
+    const common = this.init.options.optionsOf(name)
+    const preset = opened.settings.preset ?? common.join.preset ?? 'regional'
+    let quota = opened.settings.quota ?? common.quota
+    if (given.quota !== undefined && !isSameQuota(given.quota, quota)) {
+      if (opened.laterQuota === undefined || !isSameQuota(given.quota, opened.laterQuota)) {
+        opened.laterQuota = (await client.quota({ signal })).limits
+      }
+      quota = opened.laterQuota
+    }
+    checkHasSettings(this.init.directory.namespaceOf(name), given, { quota, preset })
   }
 
   /** Returns a handle that the pool does not keep. */
@@ -87,7 +108,7 @@ export class Handles {
     }
     const location = { id: placement.id as string, nodes: placement.nodes }
     if (JSON.stringify(location) !== JSON.stringify(known)) await memory?.set(OPENED + name, JSON.stringify(location))
-    return await this.#note(name, location)
+    return Object.assign(await this.#note(name, location), { settings: placement.settings ?? {} })
   }
 
   /** Makes the next `open` ask the directory, because the name may have another group. */

@@ -28,8 +28,8 @@ import type { CheckOptions, Shortfall } from './readiness.js'
 import type { ReadyOptions } from '../api/membership.js'
 import type { Clock } from '../base/async/clock.js'
 import type {
-  Client, Pool as PoolApi, PoolClientOptions, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolOpenOptions, PoolOptions,
-  PoolPlacement, PoolStatus, PoolWorker, PoolWorkFunction, PoolWorkOptions
+  Client, Pool as PoolApi, PoolClientOptions, PoolDeleteOptions, PoolDrainOptions, PoolListOptions, PoolNamespaceSettings,
+  PoolOpenOptions, PoolOptions, PoolPlacement, PoolStatus, PoolWorker, PoolWorkFunction, PoolWorkOptions
 } from '../api/api.js'
 import type { PoolBackupOptions, PoolBackupProgress } from '../api/backup.js'
 import type {
@@ -146,8 +146,15 @@ export class Pool implements PoolApi {
     this.#checkOpen()
     this.#directory.namespaceOf(name)
     options.signal?.throwIfAborted()
-    const settings = checkBoolean(options.create, true, 'create') ? checkSettings(options) : undefined
+    const [mayCreate, given] = [checkBoolean(options.create, true, 'create'), checkSettings(options)]
     await this.#whenServing(options)
+    const client = await this.#openName(name, mayCreate ? given : undefined, options)
+    if ((given.quota ?? given.preset) !== undefined) await this.#handles.checkSettings(name, client, given, options)
+    return client
+  }
+
+  /** `settings`: those for a new namespace, or undefined if none may be created. */
+  async #openName (name: string, settings: PoolNamespaceSettings | undefined, options: AbortOptions): Promise<Client> {
     if (settings === undefined) return await this.#handles.open(name, undefined, options)
     const { quota, preset } = settings
     const common = this.options.optionsOf(name)

@@ -68,6 +68,10 @@ export class PoolReadiness {
       const { purpose, node = hosts ? self : undefined } = options
       if (purpose === 'ready' && node !== undefined && !presence.has(node)) return ofPool('this node has not joined the pool yet')
       const { replicas } = settings
+      const { replicas: wanted = replicas } = this.init.options
+      if (purpose === 'ready' && (node ?? self) === self && wanted !== replicas) {
+        return ofPool(`it has ${replicas} replicas, which cannot change: set the option replicas to ${replicas}`)
+      }
       const nodes = { replicas, records, presence, tolerance: toleranceFor(purpose, { replicas, records, presence }) }
       // The other groups are still empty, or their data is not wanted any more.
       const groups = [...placements].filter(([, { value: { state } }]) => !['creating', 'deleting', 'deleted'].includes(state))
