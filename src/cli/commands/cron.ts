@@ -297,7 +297,7 @@ const cronOptions = {
   at: { type: 'string', value: 'TIME', help: 'or a single time, such as 2030-01-01T00:00:00Z or 2030-01-01T09:30:00+02:00' },
   'time-zone': { type: 'string', value: 'ZONE', help: 'time zone of the expression, such as Europe/Berlin (default UTC)' },
   delivery: { type: 'string', value: 'HOW', help: 'at-most-once or at-least-once (cron add needs it)' },
-  missed: { type: 'string', value: 'HOW', help: 'what to do with ticks while nothing could run them: skip (default), once or all' },
+  missed: { type: 'string', value: 'HOW', help: 'ticks that nothing could run: skip, once (default for at-least-once) or all' },
   grace: { type: 'string', value: 'MS', help: 'a tick counts as missed after this time (default 30000)' },
   overlap: {
     type: 'string', value: 'HOW',
