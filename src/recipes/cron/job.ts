@@ -97,7 +97,8 @@ export function withLimit (definition: Definition, { maxExpiries }: JobProgress)
 
 /** Converts a stored job to what users see. */
 export function viewJob (name: string, definition: Definition, version: number, progress: JobProgress, now: number): Job {
-  const { schedule, data, skipIsChosen: _chosen, ...rest } = definition
+  const { schedule, data, ...rest } = definition
+  delete rest.skipIsChosen
   const present = settled(definition, progress, now)
   const { cursor, skipped, skips = [] } = present
   const ticks = ticksOfJob(schedule, present)
