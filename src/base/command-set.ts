@@ -39,6 +39,7 @@ export const NEEDED_SETS = {
   uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12, uniformJoins: 12, sharedTicks: 12,
   deadRules: 12, promotions: 12, pausedRuns: 12, delayedReleases: 13, fingerprints: 13, briefJoins: 13, absorbedChecks: 13,
   keptExpiries: 15,
+  lastingIds: 15,
   writeIds: 14, machineVersions: 14, streamedSnapshots: 14, builtInKind: 15, waitingGroups: 15
 } as const
 
