@@ -62,6 +62,17 @@ describe('keys', () => {
     expect(await http.status('/v1/kv/brief/put?ttl=0', { method: 'PUT', body: 'v' })).toBe(400)
   })
 
+  it('keep their ttl with keepTtl', async () => {
+    const ttlOf = async (): Promise<number | undefined> => (await clusters[0].scan({ key: 'kept', ttls: true })).rows[0].ttl
+    await clusters[0].set('kept', 'a', { ttl: '1h' })
+    expect(await http.status('/v1/kv/kept?keepTtl=true', { method: 'PUT', body: 'b' })).toBe(200)
+    await http.json('/v1/txn', { method: 'POST', body: { then: [{ type: 'set', key: 'kept', value: 'c', keepTtl: true }] } })
+    expect(await http.status('/v1/kv/kept?keepTtl=true&ttl=5s', { method: 'PUT', body: 'd' })).toBe(400)
+    expect([await clusters[0].getText('kept'), await ttlOf()]).toEqual(['c', expect.any(Number)])
+    await http.status('/v1/kv/kept', { method: 'PUT', body: 'e' })
+    expect(await ttlOf()).toBeUndefined()
+  })
+
   it('are incremented, scanned and counted', async () => {
     expect(await http.json('/v1/kv/sum/a?increment=-2', { method: 'POST' })).toMatchObject({ value: -2 })
     const then = [{ type: 'increment', key: 'sum/b', by: 7 }, { type: 'scan', prefix: 'sum/', limit: 1 }, { type: 'count', prefix: 'sum/' }]

@@ -37,6 +37,7 @@ export const NEEDED_SETS = {
   followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10,
   uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12, uniformJoins: 12, sharedTicks: 12,
   deadRules: 12, promotions: 12, pausedRuns: 12, delayedReleases: 13, fingerprints: 13, briefJoins: 13, absorbedChecks: 13,
+  keptExpiries: 15,
   writeIds: 14, machineVersions: 14, streamedSnapshots: 14, builtInKind: 15, waitingGroups: 15
 } as const
 

@@ -240,15 +240,34 @@ function batchOp (operation: BatchOperation | undefined, what: string, kinds: st
   const type: unknown = operation?.type
   if (operation === undefined || (type !== 'set' && type !== 'delete')) throw new InvalidArgumentError(`${kinds}, got ${describe(type)}`)
   checkOptions(operation, type === 'set' ? ['type', 'key', 'value', 'lease', 'ttl'] : ['type', 'key'], what)
+  return operation.type === 'delete' ? { type: 'delete', key: keyOf(operation, what) } : putOp(operation, what)
+}
+
+function keyOf (operation: BatchOperation, what: string): Uint8Array {
   const key = toKeyBytes(operation.key, `The key of ${what}`)
   if (key.byteLength === 0) throw new InvalidArgumentError(`The key of ${what} is empty: a key has at least one byte`)
-  if (operation.type === 'delete') return { type: 'delete', key }
+  return key
+}
+
+function putOp (operation: Extract<BatchOperation, { type: 'set' }>, what: string): Extract<KvOp, { type: 'put' }> {
+  const key = keyOf(operation, what)
   return { type: 'put', key, value: viewBytes(operation.value, `The value of ${what}`), ...lifetimeOf(operation) }
+}
+
+function txnSet (op: Extract<TxnOperation, { type: 'set' }>, what: string): TxnOp {
+  checkOptions(op, ['type', 'key', 'value', 'lease', 'ttl', 'keepTtl'], what)
+  const put = putOp(op, what)
+  if (!checkBoolean(op.keepTtl, false, `keepTtl of ${what}`)) return put
+  if (put.ttl !== undefined || put.lease !== undefined) {
+    throw new InvalidArgumentError('A key cannot both keep its ttl or lease and get a new one: give only one of keepTtl, ttl and lease')
+  }
+  return { type: 'replace', key: put.key, value: put.value }
 }
 
 function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
   switch (op?.type) {
     case 'push': case 'ack': return toQueueOp(op, what, clock)
+    case 'set': return txnSet(op, what)
     case 'get':
       checkOptions(op, ['type', 'key'], what)
       return { type: 'get', key: toKey(op.key) }
@@ -341,7 +360,7 @@ function conditions (condition: Condition, what: string): Array<['=' | '!=' | '>
 function readOp (result: TxnOpResult, op: TxnOp): TxnOperationResult {
   if (result.type !== (op.type === 'delete-range' ? 'delete' : op.type)) throw unreadableResult(`"${result.type}" for "${op.type}"`)
   switch (result.type) {
-    case 'put': return { type: 'set' }
+    case 'put': case 'replace': return { type: 'set' }
     case 'increment': case 'count': return result
     case 'scan': return { ...result, rows: result.rows.map(copyOfRow) }
     case 'delete': return { type: op.type === 'delete-range' ? 'deleteRange' : 'delete', deleted: result.deleted }

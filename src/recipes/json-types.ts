@@ -70,8 +70,8 @@ export interface JsonComparison<T> extends Omit<Comparison, 'value'> { value?: T
  * name, the item has the type and the schema of the transaction's view. With a queue, it has those of the queue.
  */
 export type JsonTxnOperation<T, Target = string> =
-  | JsonBatchOperation<T>
-  | Exclude<TxnOperation, { type: 'set' | 'delete' | 'append' | 'scan' | 'push' | 'ack' }>
+  | { type: 'set', key: Key, value: T, lease?: number | undefined, ttl?: SetOptions['ttl'], keepTtl?: boolean | undefined }
+  | Exclude<TxnOperation, { type: 'set' | 'append' | 'scan' | 'push' | 'ack' }>
   | { type: 'ack', item: Extract<TxnOperation, { type: 'ack' }>['item'], result?: unknown }
   | { type: 'append', prefix: Key, value: T, lease?: number | undefined }
   | { type: 'scan', limit?: number | undefined } & KeyRange

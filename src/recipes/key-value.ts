@@ -195,7 +195,9 @@ export type QueueOperation =
   /** Acknowledges a taken item, with its `result`. If it is no longer held, the transaction throws LockLostError and changes nothing. */
   | { type: 'ack', item: { readonly queue: string, readonly token: number, readonly sequence: number }, result?: Value | undefined }
 
-export type TxnOperation = BatchOperation | QueueOperation
+export type TxnOperation = Exclude<BatchOperation, { type: 'set' }> | QueueOperation
+  /** With `keepTtl`, the key keeps its ttl or its lease, and a new key is permanent. It excludes `ttl` and `lease`. */
+  | { type: 'set', key: Key, value: Value, lease?: number | undefined, ttl?: Duration | undefined, keepTtl?: boolean | undefined }
   | { type: 'get', key: Key }
   /** See {@link KeyValue.increment}. If it fails, the whole transaction does. */
   | { type: 'increment', key: Key, by?: number | undefined, ttl?: Duration | undefined }

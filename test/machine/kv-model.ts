@@ -188,6 +188,9 @@ export class KvModel {
         this.#put(op.key, new TextEncoder().encode(String(value)), before?.lease)
         return { type: 'increment', value }
       }
+      case 'replace':
+        this.#put(op.key, op.value, this.state.rows.get(byteString(op.key))?.lease)
+        return { type: 'replace' }
       case 'count': return { type: 'count', count: this.#names(op).slice(0, op.limit).length }
       case 'scan': {
         const rows = this.#names(op).map(name => this.state.rows.get(name) as KvRow)

@@ -15,6 +15,7 @@ const type = <T extends string>(name: T): fc.Arbitrary<T> => fc.constant(name)
 const op: fc.Arbitrary<KvOp> = fc.oneof(fc.record({ type: type('put'), key, value }), fc.record({ type: type('put'), key, value, lease }), fc.record({ type: type('delete'), key }))
 const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   { arbitrary: op, weight: 3 }, fc.record({ type: type('get'), key }), fc.record({ type: type('append'), prefix: key, value, lease }, { requiredKeys: ['type', 'prefix', 'value'] }),
+  fc.record({ type: type('replace'), key, value }),
   fc.record({ type: type('increment'), key, by: fc.integer({ min: -2, max: 2 }) }),
   fc.record({ type: fc.constantFrom('scan', 'count'), from: key, to: key, limit: fc.nat(3) }, { requiredKeys: ['type', 'from', 'limit'] }),
   fc.record({ type: type('delete-range'), from: key, to: key, limit: fc.nat(3) }, { requiredKeys: ['type', 'from'] }))

@@ -103,18 +103,19 @@ export const kvEndpoints: readonly Endpoint[] = [
     summary: 'Write a key. "If-Match" with an ETag changes only that revision, and "If-None-Match: *" only creates',
     query: z.strictObject({
       lease: queryNumber(1).optional().describe('Delete the key when this lease ends'),
-      ttl: ttl.describe('Delete the key after this time: ms, or a duration such as 10s')
+      ttl: ttl.describe('Delete the key after this time: ms, or a duration such as 10s'),
+      keepTtl: queryFlag.default(false).describe('The key keeps its ttl or its lease')
     }),
     headers: { ...writeConditions, ...namesGroup },
     body: 'bytes',
     answers: { 200: { description: 'The key is written', body: writtenSchema }, 412: conflict },
     handle: async call => {
       const key = keyOf(call)
-      const { body: value, query: { lease, ttl }, signal } = call
+      const { body: value, query: { lease, ttl, keepTtl }, signal } = call
       const conditions = preconditionsOf(call.request)
-      const write = async (client: Pick<Client, 'set' | 'txn'>): Promise<{ revision: number }> => isUnconditional(conditions)
+      const write = async (client: Pick<Client, 'set' | 'txn'>): Promise<{ revision: number }> => isUnconditional(conditions) && !keepTtl
         ? await client.set(key, value, { lease, ttl, signal })
-        : await writeIf({ client, signal }, conditions, key, { type: 'set', key, value, lease, ttl })
+        : await writeIf({ client, signal }, conditions, key, { type: 'set', key, value, lease, ttl, keepTtl })
       const { revision } = await (lease === undefined ? write(call.client) : writeWithLease(call, lease, LeaseNotFoundError, write))
       return json({ revision }, 200, { etag: etagOf(revision) })
     }

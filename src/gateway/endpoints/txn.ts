@@ -29,7 +29,10 @@ const comparison = z.strictObject({
 })
 
 const operation = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('set'), ...key, ...bytesSchema('value', 'The value'), lease: z.int().optional(), ttl }),
+  z.strictObject({
+    type: z.literal('set'), ...key, ...bytesSchema('value', 'The value'), lease: z.int().optional(), ttl,
+    keepTtl: z.boolean().optional().describe('The key keeps its ttl or its lease')
+  }),
   z.strictObject({ type: z.literal('increment'), ...key, by: z.int().optional(), ttl }),
   z.strictObject({
     type: z.literal('scan'), ...bytesSchema('prefix', 'Read keys that begin with this'), limit: z.int().optional(),
@@ -89,7 +92,7 @@ type Given = z.output<typeof operation>
 
 /** Has every type of operation, so that the compiler reports one that HTTP lacks. */
 const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given, { type: T }>) => TxnOperation } = {
-  set: op => ({ type: 'set', key: openKey(op, 'key'), value: requiredBytes(op, 'value'), lease: op.lease, ttl: op.ttl }),
+  set: op => ({ type: 'set', key: openKey(op, 'key'), value: requiredBytes(op, 'value'), lease: op.lease, ttl: op.ttl, keepTtl: op.keepTtl }),
   increment: op => ({ type: 'increment', key: openKey(op, 'key'), by: op.by, ttl: op.ttl }),
   scan: op => ({ type: 'scan', prefix: openKey(op, 'prefix'), limit: op.limit, keysOnly: op.keysOnly }),
   count: op => ({ type: 'count', prefix: openKey(op, 'prefix'), limit: op.limit }),

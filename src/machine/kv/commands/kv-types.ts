@@ -50,6 +50,8 @@ export type TxnOp = KvOp | QueueOp
   | { readonly type: 'delete-range', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit?: number }
   /** Adds `by` to the decimal integer in a key. `ttl` applies only if the key has neither a ttl nor a lease. */
   | { readonly type: 'increment', readonly key: Uint8Array, readonly by: number, readonly ttl?: number }
+  /** A put with which the key keeps its lease or its expiry. */
+  | { readonly type: 'replace', readonly key: Uint8Array, readonly value: Uint8Array }
   /** Reads the first `limit` rows of a range, as far as they fit into {@link MAX_TXN_READ}. */
   | { readonly type: 'scan', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number, readonly withoutValues?: boolean }
   /** Counts the keys of a range, up to `limit`. It has the same limits as `delete-range`. */
@@ -287,6 +289,7 @@ export type TxnOpResult =
   | { readonly type: 'push', readonly sequence: number, readonly fresh: boolean }
   | { readonly type: 'ack' }
   | { readonly type: 'put' }
+  | { readonly type: 'replace' }
   | { readonly type: 'delete', readonly deleted: number }
   | { readonly type: 'increment', readonly value: number }
   | { readonly type: 'scan', readonly rows: readonly KvRow[], readonly more: boolean }

@@ -6,6 +6,7 @@ import { readResult, resultTakesSpace, writeResult } from '../commands/result-co
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
 import { increment } from '../rules/increment.js'
 import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
+import { replace } from '../rules/replace.js'
 import { deleteKey } from '../rules/write-row.js'
 import { ITEM_WORK, RANGE_WORK } from './definition.js'
 import type { Input } from '../commands/kv-bytes.js'
@@ -92,6 +93,14 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     read: { 10: input => ({ type: 'increment', key: input.key(), by: input.signed(), ...(input.flag() ? { ttl: readTtl(input) } : {}) }) },
     result: { write: (out, sum) => out.byte(10).signed(sum.value), read: { 10: input => ({ type: 'increment', value: input.signed() }) } },
     run: increment
+  },
+  replace: {
+    set: NEEDED_SETS.keptExpiries, work: 1, needsTime: false, takesSpace: true, attachesLease: false,
+    uses: (uses, { key, value }) => { uses.writes(key); uses.value(value) },
+    write: (out, { key, value }) => out.byte(20).bytes(key).bytes(value),
+    read: { 20: input => ({ type: 'replace', key: input.key(), value: input.bytes() }) },
+    result: { write: out => out.byte(20), read: { 20: () => ({ type: 'replace' }) } },
+    run: replace
   },
   scan: {
     set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,

@@ -30,7 +30,7 @@ function expiryOf (view: Pick<View, 'row'>, key: Uint8Array): Expiry | undefined
 }
 
 /** Returns the time at which a row expires, or undefined if it is permanent. */
-export function dueTimeOf (view: Pick<View, 'row'>, { key, modRevision }: KvRow): number | undefined {
+export function dueTimeOf (view: Pick<View, 'row'>, { key, modRevision }: Pick<KvRow, 'key' | 'modRevision'>): number | undefined {
   const expiry = expiryOf(view, key)
   return expiry?.modRevision === modRevision ? expiry.due : undefined
 }

@@ -179,6 +179,39 @@ describe('the replicated clock', () => {
   })
 })
 
+describe('a replacement of a value', () => {
+  const replace = (key: string, value: string): TxnOp => ({ type: 'replace', key: bytes(key), value: bytes(value) })
+
+  it('keeps the time at which the key expires, and needs no stamp for that', () => {
+    const kv = new TimedKv()
+    kv.at(1_000, expiring('k', 100))
+    kv.apply(txn(replace('k', 'a'), replace('new', 'a')))
+    kv.at(1_090, txn(replace('k', 'b'), replace('k', 'c')))
+    kv.tick(1_100)
+    expect([kv.text('k'), kv.entries]).toEqual(['c', 1])
+    kv.tick(1_101)
+    expect(kv.keys).toEqual(['new'])
+  })
+
+  it.each([
+    ['before', [kvPut('k', 'a'), replace('k', 'b')]], ['after', [replace('k', 'a'), kvPut('k', 'b')]]
+  ])('leaves a key permanent that a put %s it has made so', (_, ops) => {
+    const kv = new TimedKv()
+    kv.at(1_000, expiring('k', 100))
+    kv.apply(txn(...ops))
+    kv.tick(2_000)
+    expect(kv.text('k')).toBe('b')
+  })
+
+  it('keeps the lease of its key', () => {
+    const kv = new TimedKv()
+    const lease = kv.apply({ type: 'grant', ttl: 1_000 }).revision
+    kv.apply({ type: 'put', key: bytes('k'), value: bytes('a'), lease })
+    kv.apply(txn(replace('k', 'b')))
+    expect([kv.text('k'), kv.row(bytes('k'))?.lease]).toEqual(['b', lease])
+  })
+})
+
 describe('an increment', () => {
   it('counts from 0 in decimal text, in both directions', () => {
     const kv = new TimedKv()
