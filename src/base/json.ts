@@ -1,59 +1,78 @@
 import { InvalidArgumentError, InvalidValueError, isError, messageOf, programCause } from '../errors.js'
 
 /**
- * Strictness of a conversion to or from JSON. `lenient` accepts the same values as `JSON.parse` and `JSON.stringify`. `exact` refuses
+ * Strictness of a conversion to or from JSON. `lenient` writes the same values as `JSON.stringify`. `exact` refuses
  * values that the conversion would change. Both leave out a property whose value is undefined, because it reads as undefined again.
  */
 export type JsonMode = 'lenient' | 'exact'
 
 const FAILURE = { lenient: InvalidArgumentError, exact: InvalidValueError }
 const utf8 = new TextDecoder('utf-8', { fatal: true })
-/** An integer with fewer digits is always exact. */
-const LONG_INTEGER = /\d{16}/
+/** A number with fewer digits and a shorter exponent is always exact. */
+const LONG_NUMBER = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
+/** The limit of `toPrecision`. */
+const MAX_PRECISION = 100
+const SHOWN_DIGITS = 40
 /** A pattern for a whole string would overflow the stack at a few million escapes. */
-const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|\d[\d.eE+-]*/g
+const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|-?\d[\d.eE+-]*/g
 const BUILT_IN = /^function [^{]*\{\s*\[native code\]/
 
 /** A value has no form in JSON. */
 class NotJsonError extends TypeError {}
 
-const isRangeError = (value: unknown): value is Error => isError(value) && value.name === 'RangeError'
+export const isRangeError = (value: unknown): value is Error => isError(value) && value.name === 'RangeError'
 
-/** Parses JSON in UTF-8. `what` begins the message of the error. */
+/** Parses JSON in UTF-8. Both modes refuse a number that would be rounded. `what` begins the message of the error. */
 export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unknown {
   try {
-    if (mode === 'lenient') return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString())
-    const text = utf8.decode(bytes)
-    const value: unknown = JSON.parse(text)
-    if (LONG_INTEGER.test(text)) refuseRounding(text)
-    return value
+    return parseExactly(mode === 'exact' ? utf8.decode(bytes) : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString())
   } catch (cause) {
     const problem = isRangeError(cause) ? 'cannot be read exactly' : 'is not JSON'
     throw new FAILURE[mode](`${what} ${problem} (${messageOf(cause)}): read it as bytes or text`, { cause })
   }
 }
 
-/** Another program may have stored a 64-bit id. An update of any other field would write it back rounded. */
-function refuseRounding (json: string): void {
+/**
+ * Like `JSON.parse`, but refuses to round. Another program may have written a 64-bit id, or a decimal with 30 digits.
+ *
+ * @throws RangeError for a number that a double cannot hold
+ */
+export function parseExactly (json: string): unknown {
+  const value: unknown = JSON.parse(json)
+  if (!LONG_NUMBER.test(json)) return value
   let isInString = false
   for (const [token] of json.matchAll(ESCAPE_QUOTE_OR_NUMBER)) {
     if (token === '"') isInString = !isInString
-    if (isInString) continue
-    if (/^\d{16,}$/.test(token) && String(Number(token)) !== token) throw new RangeError(`${token} would become ${Number(token)}`)
+    if (isInString || !/^-?\d/.test(token) || isExact(token)) continue
+    throw new RangeError(`${token.length > SHOWN_DIGITS ? `${token.slice(0, SHOWN_DIGITS)}…` : token} would become ${Number(token)}`)
   }
+  return value
 }
+
+/** Returns whether a decimal number is the same after it has been read as a double and written again. */
+export function isExact (decimal: string): boolean {
+  const number = Number(decimal)
+  if (String(number) === decimal) return true
+  if (!Number.isFinite(number)) return false
+  const digits = digitsOf(decimal)
+  if (digits === digitsOf(String(number))) return true
+  // C and Java print some doubles with more digits than are needed, such as 0.1 as 0.10000000000000001. An integer is meant exactly.
+  return /[.e]/i.test(decimal) && digits.length <= MAX_PRECISION && digits === digitsOf(number.toPrecision(digits.length))
+}
+
+/** Returns the significant digits of a decimal number. */
+const digitsOf = (decimal: string): string => /[1-9](?:\d*[1-9])?/.exec(decimal.replace(/e.*|\./gi, ''))?.[0] ?? ''
 
 /** Returns a value as JSON. `what` begins the message of the error. */
 export function formatJson (value: unknown, what: string, mode: JsonMode): string {
   return stringify(value, what, mode, mode === 'exact' ? refuseChange : undefined)
 }
 
-/** Like `formatJson` in the mode `exact`, but a value with `toJSON`, such as a date, is converted by it. Calls `onConverted` then. */
-export function formatConverted (value: unknown, what: string, onConverted?: () => void): string {
+/** Like `formatJson` in the mode `exact`, but a value with `toJSON`, such as a date, is converted by it. */
+export function formatConverted (value: unknown, what: string): string {
   return stringify(value, what, 'exact', function (key, converted) {
     // An invalid date would become null.
     if (Object.is(converted, this[key]) || converted === null) return refuseChange.call(this, key)
-    onConverted?.()
     return refuseChange.call({ [key]: converted }, key)
   })
 }

@@ -46,6 +46,11 @@ export interface JsonData<T> {
   readonly error: InvalidValueError | undefined
 }
 
+/** The type that a result has when it is read: a `Date`, or another value with `toJSON`, has become what that method returns. */
+export type AsJson<T> = T extends { toJSON: () => infer Json } ? Json
+  : T extends (...args: never) => unknown ? T
+    : T extends object ? { [K in keyof T]: AsJson<T[K]> } : T
+
 /** A key as text and as bytes. */
 export interface JsonKey {
   /** The key decoded as UTF-8. */
@@ -117,13 +122,14 @@ export interface JsonUpdateOptions extends WriteOptions {
   maxAttempts?: number | undefined
   /** Id of a lease to attach the key to. Default: the key keeps the lease that it has. */
   lease?: number | undefined
-  /** Time to live in ms, from this update on. Default: the key becomes permanent, as with `set`. */
+  /** Time to live in ms, from this update on. Default: the key expires when it would have without the update. */
   ttl?: SetOptions['ttl']
 }
 
 /**
  * Keys and topics of a handle, with JSON values. The methods work like those of the handle. Reads return `T`, and writes take `Input`. The
- * two differ only if a schema has defaults or transformations: the input is stored, and each read applies the schema to it.
+ * two differ only if a schema has defaults or transformations: each read applies the schema to the stored value. That is the input, with
+ * its defaults filled in and without the fields that the schema drops.
  *
  * A write throws InvalidValueError and writes nothing if the value does not match the schema, or if JSON would change it, as it does with
  * NaN, a bigint, a Date or a Map. A property whose value is undefined is left out. Anywhere else, undefined is refused.
@@ -143,8 +149,10 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
   /**
    * Replaces a value with the result of `change`, and resolves with the new value. `change` gets undefined if there is no such key. If
    * another write changes the key in between, `change` is called again, so it should have no side effects. If it throws, nothing is
-   * written.
+   * written. The key keeps its ttl or lease. With a schema, the parts that `change` has changed count as input. All others stay as they
+   * are stored, and so do the fields that the schema does not know.
    *
+   * @throws InvalidValueError if the change cannot be stored, such as that of a field which a transform computes
    * @throws ConflictError if other writes came in between `maxAttempts` times
    * @throws UnknownOutcomeError if the response to the write was lost. The change was made once or not at all. The view of a session
    * finds out which
@@ -184,7 +192,7 @@ export interface JsonQueueItem<T, Result = unknown> extends Omit<QueueItem, 'val
 }
 export interface JsonQueueItemStatus<T, Result = unknown> extends Omit<QueueItemStatus, 'value' | 'result'>, JsonContent<T> {
   /** The result of a finished item. Reading it throws InvalidValueError if it is not JSON. */
-  readonly result?: Result | undefined
+  readonly result?: AsJson<Result> | undefined
 }
 export interface JsonNewItem<T> extends ItemOptions { value: T }
 
@@ -211,7 +219,7 @@ export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pic
   ) => Promise<void>
   get: (item: ItemName, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>
   /** Like `result` of a queue of bytes. If an item may be acknowledged without a result, `Result` should include undefined. */
-  result: (item: ItemName, options?: AbortOptions) => Promise<Result>
+  result: (item: ItemName, options?: AbortOptions) => Promise<AsJson<Result>>
   readonly taken: Omit<TakenItems, 'ack'> & {
     ack: (token: number, sequences: readonly number[], options?: AckOptions<Result> & WriteOptions) => Promise<number>
   }

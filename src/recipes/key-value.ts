@@ -340,7 +340,7 @@ export interface KeyValue {
   /**
    * Returns the value parsed as JSON, or undefined if there is no such key. `T` is not checked at run time.
    *
-   * @throws InvalidArgumentError if the value is not JSON
+   * @throws InvalidArgumentError if the value is not JSON, or has a number that JavaScript would round
    * @deprecated Use `json<T>().get(key)`, or `json(schema)` to check the value. They throw InvalidValueError for an invalid one.
    */
   getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>

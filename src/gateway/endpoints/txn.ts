@@ -92,7 +92,9 @@ type Given = z.output<typeof operation>
 
 /** Has every type of operation, so that the compiler reports one that HTTP lacks. */
 const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given, { type: T }>) => TxnOperation } = {
-  set: op => ({ type: 'set', key: openKey(op, 'key'), value: requiredBytes(op, 'value'), lease: op.lease, ttl: op.ttl, keepTtl: op.keepTtl }),
+  set: op => ({
+    type: 'set', key: openKey(op, 'key'), value: requiredBytes(op, 'value'), lease: op.lease, ttl: op.ttl, keepTtl: op.keepTtl
+  }),
   increment: op => ({ type: 'increment', key: openKey(op, 'key'), by: op.by, ttl: op.ttl }),
   scan: op => ({ type: 'scan', prefix: openKey(op, 'prefix'), limit: op.limit, keysOnly: op.keysOnly }),
   count: op => ({ type: 'count', prefix: openKey(op, 'prefix'), limit: op.limit }),

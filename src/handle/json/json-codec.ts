@@ -1,9 +1,14 @@
-import { describe } from '../../base/arguments.js'
+import { isDeepStrictEqual } from 'node:util'
+import { describe, quote } from '../../base/arguments.js'
 import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.js'
 import { isPromise } from '../../base/realms.js'
 import { InvalidArgumentError, InvalidValueError, messageOf, programCause, withKey } from '../../errors.js'
 import { formatJson, parseJson } from '../../base/json.js'
 import { toText } from '../kv-operations.js'
+import { StoredForm } from './stored-form.js'
+import { ValueEdit } from './value-edit.js'
+import type { Path } from './schema-values.js'
+import type { Output, Trials } from './stored-form.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
 
 /** Maximum number of a schema's issues in an error message. The error's `cause` has all of them. */
@@ -11,6 +16,8 @@ const MAX_ISSUES_SHOWN = 3
 
 /** The text to store, and the value that a read of that text returns. */
 export interface Encoded<T> { readonly text: string, readonly value: T }
+
+export interface Editable<T> { readonly value: T, readonly encode: (next: unknown) => Promise<Encoded<T>> }
 
 /** The fields of a row, item, job or message, with the parsed value in the field `K`. */
 type Decoded<Fields, K extends string, T> = Omit<Fields, K> & Readonly<Record<K, T>> & { readonly error: InvalidValueError | undefined }
@@ -35,9 +42,41 @@ export class JsonCodec<T> {
   encode (input: unknown, what: string, key?: Uint8Array): Encoded<T> | Promise<Encoded<T>> {
     return namingKey(key, () => {
       const text = formatJson(input, what, 'exact')
-      // The schema gets a copy: the caller may change its object during an asynchronous check.
-      return whenReady(this.#check(JSON.parse(text), what), ({ value }) => ({ text, value }))
+      if (this.#schema === undefined) return { text, value: JSON.parse(text) as T }
+      return whenReady(this.#formOf(text, what), form => form.isUnchanged
+        ? { text, value: form.output as T }
+        : this.#run(fix(form, what)))
+    }) as Encoded<T> | Promise<Encoded<T>>
+  }
+
+  /**
+   * Returns a stored value, and a function that encodes a changed copy of it. That keeps the stored form of all other parts. `what` names
+   * the stored value, and `whatNew` the changed one.
+   */
+  async edit (bytes: Uint8Array, what: string, whatNew: string, key: Uint8Array): Promise<Editable<T>> {
+    const encodeWhole = async (next: unknown): Promise<Encoded<T>> => await this.encode(next, whatNew, key)
+    if (this.#schema === undefined) return { value: await this.decode(bytes, what, key), encode: encodeWhole }
+    const refuse = (path: Path, problem: string): never => {
+      throw new InvalidValueError(`${whatNew} cannot be stored with its change of ${showPath(path)}, because ${problem}: ` +
+        'nothing was written; change the fields of the input in place, or use a view without the transform')
+    }
+    const [value, edit] = await namingKey(key, async () => {
+      const stored = parseJson(bytes, what, 'exact')
+      const form = await this.#formOf(JSON.stringify(stored), what)
+      const { dropped } = await this.#run(form.settle())
+      const isPlain = dropped.length === 0 && isDeepStrictEqual(form.input, form.output)
+      return [form.output as T, isPlain ? undefined : new ValueEdit(stored, dropped, form.input, form.output, refuse)] as const
     })
+    if (edit === undefined) return { value, encode: encodeWhole }
+    const encode = async (next: unknown): Promise<Encoded<T>> => {
+      const input: unknown = JSON.parse((await this.encode(edit.merge(next), whatNew)).text)
+      edit.restore(input)
+      const text = JSON.stringify(input)
+      const checked = await this.#check(JSON.parse(text), whatNew)
+      edit.verify(input, checked.value)
+      return { text, value: checked.value }
+    }
+    return { value, encode: async next => await namingKey(key, async () => await encode(next)) }
   }
 
   async decode (bytes: Uint8Array, what: string, key?: Uint8Array): Promise<T> {
@@ -53,6 +92,33 @@ export class JsonCodec<T> {
     } catch (error) {
       // Not enumerable, so that a program can log the whole object.
       return Object.defineProperty({ ...fields, error }, name, { enumerable: false, get: () => { throw error } }) as Decoded<Fields, K, T>
+    }
+  }
+
+  #formOf (text: string, what: string): StoredForm | Promise<StoredForm> {
+    const startedAt = Date.now()
+    // The schema gets a copy: it may change its input, and the caller may change its object during an asynchronous check.
+    return whenReady(this.#check(JSON.parse(text), what), ({ value }) => new StoredForm(JSON.parse(text), value, startedAt))
+  }
+
+  /** Runs the schema for each trial. Returns a promise only if the schema does. */
+  #run<R extends object> (trials: Trials<R>, last?: Output): R | Promise<R> {
+    for (let step = trials.next(last); ;) {
+      if (step.done === true) return step.value
+      const output = this.#try(step.value)
+      if (isPromise(output)) return output.then(ready => this.#run(trials, ready))
+      step = trials.next(output)
+    }
+  }
+
+  /** A schema may throw for the input of a trial, which is no fault of the caller. */
+  #try (input: unknown): Output | undefined | Promise<Output | undefined> {
+    const outputOf = (result: SchemaResult<T> | undefined): Output | undefined => result?.issues === undefined ? result : undefined
+    try {
+      const result = this.#schema?.['~standard'].validate(input)
+      return isPromise(result) ? Promise.resolve(result).then(outputOf, () => undefined) : outputOf(result)
+    } catch {
+      return undefined
     }
   }
 
@@ -74,6 +140,16 @@ export class JsonCodec<T> {
     })
   }
 }
+
+function * fix (form: StoredForm, what: string): Trials<Encoded<unknown>> {
+  yield * form.settle()
+  const unfixed = yield * form.findUnfixed()
+  if (unfixed === undefined) return { text: JSON.stringify(form.input), value: form.output }
+  throw new InvalidValueError(`${what} would be different at each read, because the schema makes ${showPath(unfixed)} anew and ` +
+    'does not accept that as input: give the field in the value, or use a default without a transform. For a Date, use z.coerce.date()')
+}
+
+const showPath = (path: Path): string => path.length === 0 ? 'the whole value' : quote(path.join('.'))
 
 /** Runs a conversion, and gives its error the key. Returns a promise only if the conversion does. */
 function namingKey<R> (key: Uint8Array | undefined, convert: () => R | Promise<R>): R | Promise<R> {

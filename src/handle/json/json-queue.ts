@@ -2,37 +2,30 @@ import { withSummary } from '../../base/print-as.js'
 import { formatConverted, parseJson } from '../../base/json.js'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { warnOnce } from '../../base/warn.js'
 import { consume } from '../../recipes/queue/queue-consumer.js'
 import { describeItem } from '../../recipes/queue/queue-operations.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkFunction, encodeList, whenReady } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
-import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueItemStatus } from '../../recipes/json-types.js'
+import type { AsJson, JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueItemStatus } from '../../recipes/json-types.js'
 import type { AckOptions, ItemName, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
 /** The properties of an item that `console.log` shows. */
 const PRINTED = ['sequence', 'id', 'key', 'value', 'attempts', 'errors', 'error']
 
-/** Returns a result as JSON text, or the error for which `toResult` drops it. The work is done, so a date must not cost the result. */
-function encodeResult (queue: string, result: unknown): unknown {
+/** Returns a handler's result as JSON text, or the error for which `toResult` drops it. The work is done, so this must not throw. */
+function encodeResult (result: unknown): unknown {
   try {
-    let isConverted = false
-    const text = formatConverted(result, 'The result', () => { isConverted = true })
-    if (isConverted) {
-      warnOnce('RAFTMESH_RESULT_CONVERTED', `A handler of queue ${queue} has returned a Date or another value with toJSON. ` +
-        'It is stored as JSON.stringify writes it, so readers get a date as a string. Convert it in the handler')
-    }
-    return text
+    return formatConverted(result, 'The result')
   } catch (error) {
     return error
   }
 }
 
 /** Encodes the `result` of an acknowledgement. No schema applies to it. */
-export function encodeAck (queue: string, ack: AckOptions<unknown> | undefined): AckOptions | undefined {
-  return (ack?.result === undefined ? ack : { ...ack, result: encodeResult(queue, ack.result) }) as AckOptions | undefined
+export function encodeAck (ack: AckOptions<unknown> | undefined): AckOptions | undefined {
+  return (ack?.result === undefined ? ack : { ...ack, result: formatConverted(ack.result, 'The result') }) as AckOptions | undefined
 }
 
 /** Returns the view of a queue in which items are JSON. */
@@ -44,8 +37,8 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
   const toEntry = async ({ sequence, id, value, attempts }: QueueEntry): Promise<JsonQueueEntry<T>> =>
     await codec.decodeField({ sequence, id, value, attempts }, 'value', itemName(sequence))
 
-  const parseResult = (result: Uint8Array | undefined, item: ItemName): Result =>
-    (result === undefined ? undefined : parseJson(result, `The result of item ${describeItem(item)} of queue ${name}`, 'exact')) as Result
+  const parseResult = (result: Uint8Array | undefined, item: ItemName): AsJson<Result> =>
+    (result && parseJson(result, `The result of item ${describeItem(item)} of queue ${name}`, 'exact')) as AsJson<Result>
 
   const toStatus = async ({ result, ...fields }: QueueItemStatus): Promise<JsonQueueItemStatus<T, Result>> => {
     const status = await codec.decodeField(fields, 'value', itemName(fields.sequence))
@@ -68,7 +61,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
   const withMethods = (item: QueueItem, entry: object): JsonQueueItem<T> => {
     const methods = {
       queue: name, token: item.token, errors: item.errors, progress: item.progress.bind(item), extend: item.extend.bind(item),
-      ack: async (options?: AckOptions<unknown>) => { await item.ack(encodeAck(name, options)) },
+      ack: async (options?: AckOptions<unknown>) => { await item.ack(encodeAck(options)) },
       release: item.release.bind(item), fail: item.fail.bind(item), ...item.key === undefined ? {} : { key: item.key }
     }
     // A getter, because the item checks the clock whenever its signal is read.
@@ -88,7 +81,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
 
   return withSummary('JsonQueue', ['name'], {
     name,
-    taken: { ...queue.taken, ack: async (token, sequences, options) => await queue.taken.ack(token, sequences, encodeAck(name, options)) },
+    taken: { ...queue.taken, ack: async (token, sequences, options) => await queue.taken.ack(token, sequences, encodeAck(options)) },
     deadLetters: { ...queue.deadLetters, list: async options => await Promise.all((await queue.deadLetters.list(options)).map(toEntry)) },
     finished: { ...queue.finished, list: async options => await Promise.all((await queue.finished.list(options)).map(toStatus)) },
     get: async (item, options) => {
@@ -130,7 +123,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
         return view.error
       }
       const viewOf = (item: QueueItem): JsonQueueItem<T> => parsed.get(item) as JsonQueueItem<T>
-      await consume({ name, validate, encodeResult: result => encodeResult(name, result) }, context, item => handler(viewOf(item)), {
+      await consume({ name, validate, encodeResult }, context, item => handler(viewOf(item)), {
         ...options,
         onError: onError === undefined ? undefined : (error, item) => onError(error, parsed.get(item) ?? toUnchecked(item, error))
       })

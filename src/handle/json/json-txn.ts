@@ -53,7 +53,7 @@ function encodeTxnOperation (
     case 'set': return encodeOperation(codec, operation)
     case 'append': return encodeValue(codec, operation, `The value of ${what}`)
     case 'scan': return checkScan(operation)
-    case 'ack': return encodeAck(operation.item?.queue, operation) as object
+    case 'ack': return encodeAck(operation) as object
     case 'push': {
       const { queue } = operation
       const target = typeof queue === 'string' ? { name: queue, codec } : originOf(queue, kv.namespace, `The queue of ${what}`)

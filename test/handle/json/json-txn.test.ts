@@ -31,7 +31,7 @@ describe('a transaction of a JSON view', () => {
     if (got.type === 'get') expectTypeOf(got.row?.value).toEqualTypeOf<{ fruit: string, count: number } | undefined>()
     const built: Array<JsonTxnOperation<{ fruit: string }>> = [{ type: 'set', key: 'o/1', value: { fruit: 'figs' } }]
     await world.run(orders.txn({ compare: [{ key: 'o/1', value: { fruit: 'pears' } }], else: built }))
-    expect(await world.run(kv.getText('o/1'))).toBe('{"fruit":"figs"}')
+    expect(await world.run(kv.getText('o/1'))).toBe('{"fruit":"figs","count":1}')
   })
 
   it('reports its commit although it has read an invalid value', async () => {

@@ -74,7 +74,7 @@ describe('keys of a JSON view', () => {
       ...[...(await world.run(kv.scan())).rows, ...await world.run(kv.queue('q').peek())].map(({ value }) => value),
       (await world.run(kv.cron.get('j')))?.data
     ]
-    expect(stored.map(bytes => new TextDecoder().decode(bytes))).toEqual(Array(6).fill('{"to":[{}]}'))
+    expect(stored.map(bytes => new TextDecoder().decode(bytes))).toEqual(Array(6).fill('{"to":[{}],"cc":"nobody"}'))
     await expect(kv.json(User).set('k', { name: undefined as never })).rejects.toThrow('does not match the schema: name: ')
   })
 
