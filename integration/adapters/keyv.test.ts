@@ -39,7 +39,13 @@ function callsOf (keyv: Keyv | Keyv6): Array<() => Promise<unknown>> {
 }
 
 describe('the test suite of Keyv', () => { keyvTestSuite(vitest, Keyv, store) })
-describe('the tests of Keyv for iterators', () => { keyvIteratorTests(vitest, Keyv, store) })
+describe('the tests of Keyv for iterators', () => {
+  // One of them gives a store to two Keyvs, which the store refuses.
+  const adapted = (title: string, test: () => Promise<void>): void => {
+    it(title, title.includes('other namespaces') ? async () => { await expect(test()).rejects.toThrow(/Another Keyv uses/) } : test)
+  }
+  keyvIteratorTests({ ...vitest, it: adapted as never }, Keyv, store)
+})
 
 describe('RaftmeshStore', () => {
   const open = (namespace: string, options = {}): Keyv => new Keyv(store(), { namespace, throwOnErrors: true, ...options })
@@ -62,6 +68,16 @@ describe('RaftmeshStore', () => {
     await keyv.clear()
     expect(await client.keys({ prefix: 'keyv/a/' })).toEqual([])
     for (const other of others) expect(await other.get('kept')).toBe('é')
+  })
+
+  it('refuses a second Keyv with another namespace, but lets a single one change its namespace', async () => {
+    const shared = new RaftmeshStore(client).on('error', () => {})
+    const first = new Keyv(shared, { namespace: 'early' })
+    first.namespace = 'first'
+    await first.set('k', 1)
+    expect(await new Keyv(shared, { namespace: 'first' }).get('k')).toBe(1)
+    expect(() => new Keyv(shared, { namespace: 'second' })).toThrow(/give each Keyv a new store/)
+    expect([await first.get('k'), await client.keys({ prefix: 'keyv/first/' })]).toEqual([1, ['keyv/first/first:k']])
   })
 
   it('reports a failed read, which Keyv treats as a miss', async () => {
@@ -136,6 +152,19 @@ describe('RaftmeshStore with Keyv 6', () => {
       await call()
       expect(errors.splice(0), String(call)).toContainEqual(expect.any(ClosedError))
     }
+  })
+
+  it('keeps the Keyvs of one store apart, and refuses to clear them all', async () => {
+    const shared = new RaftmeshStore(client, { prefix: 'one/' })
+    const [a, b, unnamed] = [new Keyv6(shared, { namespace: 'a' }), new Keyv6(shared, { namespace: 'b' }), new Keyv6(shared)]
+    for (const keyv of [a, b, unnamed]) await keyv.set('k', 1)
+    await a.clear()
+    await expect(unnamed.clear()).rejects.toThrow(/the key "b::k" may belong to another Keyv/)
+    expect(() => new Keyv(shared)).toThrow(InvalidArgumentError)
+    expect([await a.get('k'), await b.get('k'), await unnamed.get('k')]).toEqual([undefined, 1, 1])
+    await b.clear()
+    await unnamed.clear()
+    expect(await client.keys({ prefix: 'one/' })).toEqual([])
   })
 
   it('shares the values of Keyv 5 in the way that the guide shows', async () => {

@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { printAs } from '../base/print-as.js'
-import { checkBoolean, checkOptions } from '../base/arguments.js'
+import { checkBoolean, checkOptions, quote } from '../base/arguments.js'
+import { InvalidArgumentError } from '../errors.js'
 import { checkHandle } from '../recipes/shared/check-handle.js'
 import { checkName } from '../recipes/shared/names.js'
 import { MAX_KEY_TTL } from '../base/size-limits.js'
@@ -21,7 +22,7 @@ const CLEAR_STEP = 1_000
 /** Maximum number of keys that `getMany` reads at the same time. A member refuses a client that has too many requests. */
 const READ_STEP = 100
 
-/** A store for Keyv 5 or 6 on a member or a client. Each Keyv needs a store of its own. The store never closes the handle. */
+/** A store for Keyv 5 or 6 on a member or a client. Keyv 5 needs a store for each namespace. The store never closes the handle. */
 export class RaftmeshStore extends EventEmitter {
   static { printAs(this, 'RaftmeshStore', ['namespace'], ['opts']) }
 
@@ -29,8 +30,7 @@ export class RaftmeshStore extends EventEmitter {
 
   /** Keyv offers `iterator()` only for the dialects on its list. It uses the dialect for nothing else. */
   readonly opts: { dialect: string } = { dialect: 'etcd' }
-  /** Keyv 5 sets this to its own namespace, which is not the namespace of the group. */
-  namespace: string | undefined
+  #namespace: string | undefined
   readonly #handle: KeyValue
   readonly #prefix: string
   readonly #throwOnErrors: boolean
@@ -42,6 +42,19 @@ export class RaftmeshStore extends EventEmitter {
     this.#prefix = checkName(options.prefix ?? 'keyv/', 'prefix')
     this.#throwOnErrors = checkBoolean(options.throwOnErrors, false, 'throwOnErrors')
   }
+
+  /** Keyv 5 sets this to its own namespace, which is not the namespace of the group. */
+  get namespace (): string | undefined { return this.#namespace }
+
+  set namespace (namespace: string | undefined) {
+    if (namespace !== this.#namespace && this.#isShared) {
+      throw new InvalidArgumentError('Another Keyv uses this RaftmeshStore, and a store has only one namespace: give each Keyv a new store')
+    }
+    this.#namespace = namespace
+  }
+
+  /** A Keyv tells its store nothing about itself. But it listens for errors and emits them again, before it sets its namespace. */
+  get #isShared (): boolean { return this.listeners('error').filter(listener => String(listener).includes('.emit(')).length > 1 }
 
   /** Returns the text that Keyv has stored, or undefined. The read is linearizable. */
   async get<Value = string> (key: string): Promise<Value | undefined> {
@@ -80,9 +93,14 @@ export class RaftmeshStore extends EventEmitter {
   /** Returns whether the key existed. */
   async delete (key: string): Promise<boolean> { return (await this.#handle.delete(this.#keyOf(key))).deleted > 0 }
 
-  /** Deletes all keys of Keyv's namespace. More than 1,000 keys take several writes. */
+  /**
+   * Deletes all keys of Keyv's namespace. More than 1,000 keys take several writes.
+   *
+   * @throws InvalidArgumentError if it would delete keys that belong to a namespace of Keyv 6
+   */
   async clear (): Promise<void> {
     const prefix = this.#keyOf('')
+    if ((this.#namespace ?? '') === '' || this.#isShared) await this.#checkOwn(prefix)
     for (;;) {
       const { deleted } = await this.#handle.deleteRange({ prefix, limit: CLEAR_STEP })
       if (deleted < CLEAR_STEP) return
@@ -94,6 +112,16 @@ export class RaftmeshStore extends EventEmitter {
     const prefix = this.#keyOf('')
     for await (const { key, value } of this.#handle.rows({ prefix })) {
       yield [Buffer.from(key).toString().slice(prefix.length), Buffer.from(value).toString() as Awaited<Value>]
+    }
+  }
+
+  /** Keyv 6 puts its namespace into the keys, and calls `clear` only if it has none. */
+  async #checkOwn (prefix: string): Promise<void> {
+    for await (const { key } of this.#handle.rows({ prefix, keysOnly: true })) {
+      const name = Buffer.from(key).toString().slice(prefix.length)
+      if (!name.includes('::')) continue
+      throw new InvalidArgumentError(`Nothing was cleared, because the key ${quote(name)} may belong to another Keyv: give each Keyv a ` +
+        `namespace and a store of its own. To delete the values of all, call deleteRange({ prefix: ${quote(prefix)} })`)
     }
   }
 
