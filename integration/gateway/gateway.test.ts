@@ -73,6 +73,12 @@ describe('keys', () => {
     expect(await ttlOf()).toBeUndefined()
   })
 
+  it('are not written by a body with a number that would be rounded', async () => {
+    const body = '{"then":[{"type":"increment","key":"rounded","by":1.0000000000000000001}]}'
+    expect(await http.status('/v1/txn', { method: 'POST', body, headers: { 'content-type': 'application/json' } })).toBe(400)
+    expect(await http.status('/v1/txn', { method: 'POST', body: body.replace('01}', '}'), headers: { 'content-type': 'application/json' } })).toBe(200)
+  })
+
   it('are incremented, scanned and counted', async () => {
     expect(await http.json('/v1/kv/sum/a?increment=-2', { method: 'POST' })).toMatchObject({ value: -2 })
     const then = [{ type: 'increment', key: 'sum/b', by: 7 }, { type: 'scan', prefix: 'sum/', limit: 1 }, { type: 'count', prefix: 'sum/' }]

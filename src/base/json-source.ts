@@ -1,4 +1,5 @@
 import { quote } from './arguments.js'
+import { isExact } from './json.js'
 import { InvalidArgumentError } from '../errors.js'
 import { HIDDEN, hideSecrets } from '../secrets.js'
 
@@ -38,7 +39,7 @@ export class JsonSource {
   /** @param pieces - the text, for {@link read} */
   constructor (private readonly pieces?: AsyncIterator<string>) {}
 
-  /** Like `JSON.parse`, but refuses a field that is given twice and a string that UTF-8 cannot encode. */
+  /** Like `JSON.parse`, but refuses a field that is given twice, a string that UTF-8 cannot encode and a number that it would round. */
   static parse (text: string): unknown {
     const source = new JsonSource()
     source.#text = text
@@ -131,7 +132,7 @@ export class JsonSource {
   }
 
   #skipScalar (isStrict: boolean): void {
-    if (this.peek() !== '"') this.#literal()
+    if (this.peek() !== '"') this.#literal(isStrict)
     else if (isStrict) stringOf(this.#string(), this.#line)
     else this.#string()
   }
@@ -156,10 +157,13 @@ export class JsonSource {
     throw new InvalidArgumentError(`Line ${this.#line} is not JSON: a string has an unknown escape. Write a backslash as \\\\`)
   }
 
-  #literal (): void {
+  #literal (isStrict: boolean): void {
     const word = this.#match(WORD)
     if (this.#at + word.length === this.#text.length) this.#needMore()
     if (!LITERAL.test(word)) this.#expected('a value')
+    if (isStrict && /\d/.test(word) && !isExact(word)) {
+      throw new InvalidArgumentError(`Line ${this.#line} has a number that would become ${Number(word)}: write it as a string`)
+    }
     this.#at += word.length
   }
 

@@ -1,6 +1,7 @@
 import { HttpError } from './http-errors.js'
 import { concatAll } from '../base/bytes.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
+import { isRangeError, parseExactly } from '../base/json.js'
 import { checkJsonShape } from '../base/json-limits.js'
 import type { JsonShape } from '../base/json-limits.js'
 import type { Exchange, RequestHead } from './exchange.js'
@@ -61,8 +62,11 @@ export function parseJsonBody (body: Uint8Array, shape: JsonShape = BODY_SHAPE):
   if (body.byteLength === 0) return {}
   checkJsonShape(body, shape, 'The body')
   try {
-    return JSON.parse(decoder.decode(body))
+    return parseExactly(decoder.decode(body))
   } catch (cause) {
+    if (isRangeError(cause)) {
+      throw new InvalidArgumentError(`The body has a number that cannot be read exactly (${cause.message}): send it as a string`)
+    }
     throw new InvalidArgumentError(`The body is not JSON: ${messageOf(cause)}`, { cause })
   }
 }

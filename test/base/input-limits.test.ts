@@ -37,6 +37,10 @@ describe('an imported entry', () => {
     }), { seed: 1, examples: [[long]] })
   })
 
+  it('is refused in a transaction or a list of items if a number would be rounded', () => {
+    expect(() => JsonSource.parse('[\n1234567890123456789]')).toThrow('Line 2 has a number that would become 1234567890123456800')
+  })
+
   it('is refused at the first field beyond the limit, and ignored fields do not count', async () => {
     const names = Array.from({ length: 2 * MAX_FIELDS }, (_, i) => `f${i}`)
     const unfinished = `{"key":"k","value":"v",${names.map(name => `"${name}":0`).join()}`

@@ -1,3 +1,4 @@
+import { parseExactly } from '../../base/json.js'
 import { decodeExtras, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeHolder } from '../../machine/kv/rules/queue-holder.js'
 import { decodeLink, decodeLinkCounts } from '../../machine/kv/rules/queue-link-rows.js'
@@ -180,9 +181,9 @@ function readProgress (stored: Uint8Array | undefined): Pick<QueueEntryDetails, 
   if (stored === undefined) return {}
   const text = new TextDecoder().decode(stored)
   try {
-    return { progress: JSON.parse(text) }
+    return { progress: parseExactly(text) }
   } catch {
-    // A client in another language may have reported plain text.
+    // A client in another language may have reported plain text, or a number that would be rounded.
     return { progress: text }
   }
 }
