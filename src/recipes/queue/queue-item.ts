@@ -344,7 +344,7 @@ export class TakenItem implements QueueItem {
     options?.signal?.throwIfAborted()
     if (this.#end === 'acked') return
     this.#checkNotEnded()
-    if (options?.result !== undefined) this.#result = toAckResult(this.queue, options.result)
+    if (options?.result !== undefined) this.#result = toAckResult(options.result)
     if (this.#repeated !== undefined) await this.#withdrawReturn(options?.signal)
     // Concurrent calls share one request. A second one would not find the item, and would conclude that it was lost.
     try {

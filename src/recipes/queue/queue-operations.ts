@@ -26,7 +26,7 @@ export function toQueueOp (op: QueueOperation, what: string, clock: Pick<Clock, 
   }
   const { queue, token, sequence } = op.item
   checkName(queue, `The queue of the item of ${what}`)
-  const result = op.result === undefined ? {} : { result: toAckResult(queue, op.result) }
+  const result = op.result === undefined ? {} : { result: toAckResult(op.result) }
   return { type: 'ack', queue, lease: checkToken(token), sequence: checkSequence(sequence), ...result }
 }
 

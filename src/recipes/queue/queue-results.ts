@@ -2,7 +2,7 @@ import { formatConverted } from '../../base/json.js'
 import { checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
-import { InvalidArgumentError, InvalidValueError, MembershipError, messageOf, TooLargeError } from '../../errors.js'
+import { InvalidArgumentError, InvalidValueError, MembershipError, TooLargeError } from '../../errors.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
@@ -54,11 +54,9 @@ export function toResult (result: unknown, onInvalid: (error: unknown) => void):
   }
 }
 
-/** Like {@link toResult}, for the option `result` of an acknowledgement. */
-export function toAckResult (queue: string, result: unknown): ItemResult | undefined {
-  return toResult(result, error => {
-    warnOnce('RAFTMESH_RESULT_DROPPED', `An item of queue ${queue} is acknowledged without its result. ${messageOf(error)}`)
-  })
+/** Like {@link toResult}, for the option `result` of an acknowledgement. It throws for an invalid one, so the item stays taken. */
+export function toAckResult (result: unknown): ItemResult | undefined {
+  return toResult(result, error => { throw error })
 }
 
 /** Returns a progress as it is stored. Throws if it is no JSON value, or too large. */

@@ -183,7 +183,7 @@ export class Queue {
         endReports(context, ack)
         if (result === undefined) return (await this.#run('counted', ack, write)).count
         if (ack.items.length > 1) throw new InvalidArgumentError('A result belongs to one item: acknowledge each item by itself')
-        await runAck(context, { ...ack, result: toAckResult(name, result) }, write)
+        await runAck(context, { ...ack, result: toAckResult(result) }, write)
         return 1
       },
       progress: async (token, sequence, progress, options) => {

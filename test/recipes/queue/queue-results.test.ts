@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest'
 import { InvalidArgumentError, LockLostError, MembershipError, NoResultError, TooLargeError } from '../../../src/errors.js'
 import { MAX_RESULT_BYTES } from '../../../src/machine/kv/commands/result-codec.js'
 import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
@@ -92,8 +92,7 @@ describe('a result', () => {
     expect([await world.run(q.finished.purge()), await world.run(q.push('b'))]).toMatchObject([1, { fresh: true }])
   })
 
-  it('with a date is stored as JSON writes it, with a warning', async () => {
-    const warned = warnings()
+  it('with a date is stored as JSON writes it, and has that type', async () => {
     const reports = world.client().json<number>().queue('q')
     const returned = [{ at: [new Date(0)] }, { at: new Date(NaN) }, { at: new Map() }]
     await world.run(reports.pushMany([3, 4, 0, 1, 2].map(value => ({ value }))))
@@ -104,19 +103,21 @@ describe('a result', () => {
     reports.consume(({ value }) => returned[value]).catch(closed)
     expect(await world.run(Promise.all([2, 3, 4, 5].map(async sequence => await reasonOf(reports.result(sequence))))))
       .toEqual([{ by: 'token' }, { at: ['1970-01-01T00:00:00.000Z'] }, 'dropped', 'dropped'])
-    expect(warned).toEqual([expect.stringMatching(/handler of queue q has returned a Date/)])
+    expectTypeOf(world.client().json().queue<{ at: Date[], n?: number }>('q').result).returns.resolves.toEqualTypeOf<{ at: string[], n?: number }>()
   })
 
-  it('that is invalid is dropped by each kind of acknowledgement, with a warning', async () => {
-    const [warned, json, result] = [warnings(), world.client().json(), new Map()]
+  it('that is invalid is refused by each kind of acknowledgement, and the item stays taken', async () => {
+    const [json, result] = [world.client().json(), new Map()]
     await world.run(q.pushMany([...'1234'].map(value => ({ value }))))
     const [a, b, item, d] = await world.run(json.queue('q').pop({ limit: 4 }))
-    await world.run(Promise.all([
+    const ends = await world.run(Promise.allSettled([
       a.ack({ result }), json.queue('q').taken.ack(b.token, [2], { result }), json.txn({ then: [{ type: 'ack', item, result }] }),
       q.taken.ack(d.token, [4], { result: result as never })
     ]))
-    expect((await world.run(q.finished.list())).map(({ dropped }) => dropped)).toEqual(Array(4).fill('invalid'))
-    expect(warned[0]).toMatch(/queue q is acknowledged without its result.*instance of Map/)
+    expect(ends).toMatchObject(Array(4).fill({ reason: { message: expect.stringMatching(/^The result /) } }))
+    expect(await world.run(q.counts())).toMatchObject({ taken: 4 })
+    await world.run(a.ack({ result: 1 }))
+    expect(await world.run(json.queue('q').result(1))).toBe(1)
   })
 
   it('reaches another client after a failed attempt and a lost response', async () => {
