@@ -216,6 +216,7 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     ['ttl', async (ttl, key) => { await stays(key, client.increment(key, 1, { ttl })) }],
     ['ttl', async (ttl, key) => { await stays(key, client.batch([{ type: 'set', key, value: '', ttl }])) }],
     ['delay', async (delay, name) => { await isDelayed(name, client.queue(name).push('', { delay })) }],
+    ['ttl', async (ttl, key) => { await stays(key, client.txn({ then: [{ type: 'set', key, value: '', ttl }] })) }],
     ['ttl', async (ttl, key) => { await stays(key, client.txn({ then: [{ type: 'increment', key, ttl }] })) }],
     ['ttl', async (ttl, key) => {
       await using lease = await client.lease({ ttl })
