@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { parseCommand } from '../../src/cli/args.js'
 import { exportData } from '../../src/cli/commands/export.js'
 import { importData } from '../../src/cli/commands/import.js'
-import { createNode, importEntries, ProtocolVersionError } from '../../src/index.js'
+import { createNode, ProtocolVersionError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Parsed } from '../../src/cli/command.js'
 import type { KvHandle } from '../../src/handle/handle.js'
@@ -107,7 +107,7 @@ describe('export', () => {
     const { out, err } = await run('export', '-', '--prefix', 'busy/')
     expect(out.trim().split('\n').slice(2).map(line => JSON.parse(line) as unknown)).toEqual([
       { key: 'busy/c', value: 'permanent' },
-      { key: 'busy/d', value: 'brief', ttl: expect.toSatisfy((ttl: number) => ttl > 1 && ttl <= 3_600_001), export: 'end' }
+      { key: 'busy/d', value: 'brief', ttl: expect.toSatisfy((ttl: string) => parseInt(ttl) > 1 && parseInt(ttl) <= 3_600_001), export: 'end' }
     ])
     expect(err).toContain(`exported 4 keys of ${NS} as of revision ${revision}\n1 keys with a lease were left out`)
   })
@@ -126,16 +126,6 @@ describe('export', () => {
     pipeIn(out + out)
     expect((await run('import', '-')).out).toContain('imported 6 keys')
   })
-})
-
-it('importEntries leaves out the rows of a namespace that have a lease', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  await using lease = await cluster.lease()
-  await cluster.set('rows/held', '1', { lease: lease.id })
-  await cluster.set('rows/plain', '1')
-  expect(await importEntries(cluster, cluster.rows({ prefix: 'rows/' }))).toBe(1)
-  expect((await cluster.read('rows/held')).row?.lease).toBe(lease.id)
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('have a lease'), expect.anything())
 })
 
 describe('ttls', () => {

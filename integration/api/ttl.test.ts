@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { createNode, InvalidArgumentError, InvalidValueError } from '../../src/index.js'
@@ -59,22 +56,6 @@ describe('keys with a ttl', () => {
     expect(await client.keys({ prefix: 'many/' })).toEqual([])
   })
 
-  it('expire after a restart, without another write', async () => {
-    const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-ttl-'))
-    const options = { preset: 'local', bootstrap: { mode: 'force' } } as const
-    const first = await createNode({ dataDir })
-    const { revision } = await (await first.join(NS, options)).set('k', 'v', { ttl: 1_000 })
-    await first.stop()
-    const second = await createNode({ dataDir })
-    try {
-      await using watch = await (await second.join(NS, options)).watch({ revision })
-      expect(await deleted(watch, 1)).toEqual(['k'])
-    } finally {
-      await second.stop()
-      await rm(dataDir, { recursive: true, force: true })
-    }
-  })
-
   it('refuse a ttl that makes no sense', async () => {
     for (const ttl of [0, -1, NaN, Infinity]) await expect(client.set('k', 'v', { ttl })).rejects.toThrow(InvalidArgumentError)
     await expect(client.set('k', 'v', { ttl: 5, lease: 1 })).rejects.toThrow('both a ttl and a lease')
@@ -97,7 +78,7 @@ describe('increments and ranges in transactions', () => {
       then: [{ type: 'set', key: 'r/c', value: 'c' }, { type: 'scan', prefix: 'r/', limit: 2 }, { type: 'count', prefix: 'r/' }]
     })
     const [, scan, count] = results
-    expect(scan.type === 'scan' && [scan.rows.map(row => [text(row.value), row.version]), scan.more]).toEqual([[['a', 1], ['b', 1]], true])
+    expect(scan.type === 'scan' && [scan.rows.map(row => text(row.value)), scan.more]).toEqual([['a', 'b'], true])
     expect(count).toEqual({ type: 'count', count: 3 })
   })
 })

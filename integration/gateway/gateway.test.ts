@@ -62,6 +62,23 @@ describe('keys', () => {
     expect(await http.status('/v1/kv/brief/put?ttl=0', { method: 'PUT', body: 'v' })).toBe(400)
   })
 
+  it('keep their ttl with keepTtl', async () => {
+    const ttlOf = async (): Promise<number | undefined> => (await clusters[0].scan({ key: 'kept', ttls: true })).rows[0].ttl
+    await clusters[0].set('kept', 'a', { ttl: '1h' })
+    expect(await http.status('/v1/kv/kept?keepTtl=true', { method: 'PUT', body: 'b' })).toBe(200)
+    await http.json('/v1/txn', { method: 'POST', body: { then: [{ type: 'set', key: 'kept', value: 'c', keepTtl: true }] } })
+    expect(await http.status('/v1/kv/kept?keepTtl=true&ttl=5s', { method: 'PUT', body: 'd' })).toBe(400)
+    expect([await clusters[0].getText('kept'), await ttlOf()]).toEqual(['c', expect.any(Number)])
+    await http.status('/v1/kv/kept', { method: 'PUT', body: 'e' })
+    expect(await ttlOf()).toBeUndefined()
+  })
+
+  it('are not written by a body with a number that would be rounded', async () => {
+    const body = '{"then":[{"type":"increment","key":"rounded","by":1.0000000000000000001}]}'
+    expect(await http.status('/v1/txn', { method: 'POST', body, headers: { 'content-type': 'application/json' } })).toBe(400)
+    expect(await http.status('/v1/txn', { method: 'POST', body: body.replace('01}', '}'), headers: { 'content-type': 'application/json' } })).toBe(200)
+  })
+
   it('are incremented, scanned and counted', async () => {
     expect(await http.json('/v1/kv/sum/a?increment=-2', { method: 'POST' })).toMatchObject({ value: -2 })
     const then = [{ type: 'increment', key: 'sum/b', by: 7 }, { type: 'scan', prefix: 'sum/', limit: 1 }, { type: 'count', prefix: 'sum/' }]
@@ -87,7 +104,7 @@ describe('keys', () => {
   it('are listed in pages', async () => {
     for (const n of [1, 2, 3]) await http.call(`/v1/kv/list/${n}`, { method: 'PUT', body: `v${n}` })
     const first = await http.json('/v1/kv?prefix=list/&limit=2&values=true')
-    expect(first).toMatchObject({ rows: [{ key: 'list/1', value: 'v1', version: 1 }, { key: 'list/2', value: 'v2' }], next: 'list/2' })
+    expect(first).toMatchObject({ rows: [{ key: 'list/1', value: 'v1', version: expect.any(Number) }, { key: 'list/2', value: 'v2' }], next: 'list/2' })
     const last = await http.json(`/v1/kv?prefix=list/&limit=2&after=${String(first['next'])}`)
     expect(last['rows']).toEqual([expect.not.objectContaining({ value: 'v3' })])
     expect(last).not.toHaveProperty('next')

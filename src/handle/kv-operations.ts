@@ -1,7 +1,8 @@
+import { isUtf8 } from 'node:buffer'
 import { toString } from 'uint8arrays/to-string'
 import { ConflictError, InvalidArgumentError, InvalidValueError, withKey } from '../errors.js'
 import {
-  checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, toKeyBytes, viewBytes
+  checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toKeyBytes, viewBytes
 } from '../base/arguments.js'
 import { encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../machine/kv/commands/kv-types.js'
@@ -49,6 +50,20 @@ export function toText (bytes: Uint8Array): string {
   return toString(bytes)
 }
 
+/** Returns the string that stands for a key, or undefined if it is not UTF-8. A string with U+FFFD would name another key. */
+export function textOfKey (key: Uint8Array): string | undefined {
+  const text = toText(key)
+  return !text.includes('\ufffd') || isUtf8(key) ? text : undefined
+}
+
+export function notText (key: Uint8Array, advice: string): never {
+  throw new InvalidArgumentError(`The key ${showKey(key)} is not UTF-8, so no string stands for it: ${advice}`)
+}
+
+/** Returns a key for the list of `keys`. */
+export const listedKey = (key: Uint8Array): string =>
+  textOfKey(key) ?? notText(key, 'list this range with rows({ keysOnly: true }) of the handle, which returns bytes')
+
 export function toKey (key: unknown): Uint8Array {
   const bytes = toKeyBytes(key, 'The key')
   if (bytes.byteLength === 0) throw new InvalidArgumentError('The key is empty: a key has at least one byte')
@@ -67,7 +82,7 @@ export function toSet (key: unknown, value: unknown, options: SetOptions = {}): 
 /** Gives the error of a refused increment its key. The group does not tell which one of several keys it has refused. */
 export function withIncrementedKey (error: unknown, command: TxnCommand): unknown {
   if (!(error instanceof InvalidValueError)) return error
-  const keys = new Set([...command.then, ...command.else].flatMap(op => op.type === 'increment' ? toText(op.key) : []))
+  const keys = new Set([...command.then, ...command.else].flatMap(op => op.type === 'increment' ? textOfKey(op.key) : []))
   return keys.size === 1 ? withKey(error, [...keys][0]) : error
 }
 
@@ -198,7 +213,7 @@ export function resolveScan (options: ScanOptions = {}): ResolvedScan {
   const reverse = checkBoolean(options.reverse, false, 'reverse')
   return {
     ...freshness(options),
-    span: options.after === undefined ? toSpan(options) : spanAfter(toSpan(options), toBytes(options.after, 'after'), reverse),
+    span: options.after === undefined ? toSpan(options) : spanAfter(toSpan(options), toKeyBytes(options.after, 'after'), reverse),
     limit: checkNumber(options.limit, PAGE, 'limit', { min: 1, max: MAX_PAGE, integer: true }),
     keysOnly: checkBoolean(options.keysOnly, false, 'keysOnly'),
     reverse,
@@ -220,7 +235,7 @@ export function resolveKeys (options: KeysOptions = {}): ResolvedKeys {
   const span = toSpan({ prefix: options.prefix ?? '' })
   return {
     ...freshness(options),
-    span: options.after === undefined ? span : spanAfter(span, toBytes(options.after, 'after'), false),
+    span: options.after === undefined ? span : spanAfter(span, toKeyBytes(options.after, 'after'), false),
     limit: checkNumber(options.limit, Infinity, 'limit', { min: 0, max: MAX_INDEX, integer: true })
   }
 }
@@ -240,15 +255,34 @@ function batchOp (operation: BatchOperation | undefined, what: string, kinds: st
   const type: unknown = operation?.type
   if (operation === undefined || (type !== 'set' && type !== 'delete')) throw new InvalidArgumentError(`${kinds}, got ${describe(type)}`)
   checkOptions(operation, type === 'set' ? ['type', 'key', 'value', 'lease', 'ttl'] : ['type', 'key'], what)
+  return operation.type === 'delete' ? { type: 'delete', key: keyOf(operation, what) } : putOp(operation, what)
+}
+
+function keyOf (operation: BatchOperation, what: string): Uint8Array {
   const key = toKeyBytes(operation.key, `The key of ${what}`)
   if (key.byteLength === 0) throw new InvalidArgumentError(`The key of ${what} is empty: a key has at least one byte`)
-  if (operation.type === 'delete') return { type: 'delete', key }
+  return key
+}
+
+function putOp (operation: Extract<BatchOperation, { type: 'set' }>, what: string): Extract<KvOp, { type: 'put' }> {
+  const key = keyOf(operation, what)
   return { type: 'put', key, value: viewBytes(operation.value, `The value of ${what}`), ...lifetimeOf(operation) }
+}
+
+function txnSet (op: Extract<TxnOperation, { type: 'set' }>, what: string): TxnOp {
+  checkOptions(op, ['type', 'key', 'value', 'lease', 'ttl', 'keepTtl'], what)
+  const put = putOp(op, what)
+  if (!checkBoolean(op.keepTtl, false, `keepTtl of ${what}`)) return put
+  if (put.ttl !== undefined || put.lease !== undefined) {
+    throw new InvalidArgumentError('A key cannot both keep its ttl or lease and get a new one: give only one of keepTtl, ttl and lease')
+  }
+  return { type: 'replace', key: put.key, value: put.value }
 }
 
 function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
   switch (op?.type) {
     case 'push': case 'ack': return toQueueOp(op, what, clock)
+    case 'set': return txnSet(op, what)
     case 'get':
       checkOptions(op, ['type', 'key'], what)
       return { type: 'get', key: toKey(op.key) }
@@ -341,7 +375,7 @@ function conditions (condition: Condition, what: string): Array<['=' | '!=' | '>
 function readOp (result: TxnOpResult, op: TxnOp): TxnOperationResult {
   if (result.type !== (op.type === 'delete-range' ? 'delete' : op.type)) throw unreadableResult(`"${result.type}" for "${op.type}"`)
   switch (result.type) {
-    case 'put': return { type: 'set' }
+    case 'put': case 'replace': return { type: 'set' }
     case 'increment': case 'count': return result
     case 'scan': return { ...result, rows: result.rows.map(copyOfRow) }
     case 'delete': return { type: op.type === 'delete-range' ? 'deleteRange' : 'delete', deleted: result.deleted }

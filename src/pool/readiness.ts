@@ -1,5 +1,6 @@
 import { NamespaceDeletedError, RaftMeshError } from '../errors.js'
 import { pause } from '../base/async/signals.js'
+import { shell } from '../base/shell.js'
 import { GROUP_READINESS } from '../api/options.js'
 import { majority } from '../raft/quorum.js'
 import { stepOf } from './adoption-alarms.js'
@@ -68,6 +69,10 @@ export class PoolReadiness {
       const { purpose, node = hosts ? self : undefined } = options
       if (purpose === 'ready' && node !== undefined && !presence.has(node)) return ofPool('this node has not joined the pool yet')
       const { replicas } = settings
+      const { replicas: wanted = replicas } = this.init.options
+      if (purpose === 'ready' && (node ?? self) === self && wanted !== replicas) {
+        return ofPool(`it has ${replicas} replicas, which cannot change: set the option replicas to ${replicas}`)
+      }
       const nodes = { replicas, records, presence, tolerance: toleranceFor(purpose, { replicas, records, presence }) }
       // The other groups are still empty, or their data is not wanted any more.
       const groups = [...placements].filter(([, { value: { state } }]) => !['creating', 'deleting', 'deleted'].includes(state))
@@ -119,7 +124,7 @@ export class PoolReadiness {
       .sort((a, b) => Number(holders.has(b.peer)) - Number(holders.has(a.peer)))
     // By peer id, because a replacement often has the name of the old node.
     const advice = awaited.slice(0, NAMED).map(({ peer, name = peer }) => `The pool waits ${Math.round(repairMs / 1_000)} s for node ` +
-      `${name}. If its disk does not return, run "raftmesh pool drain ${pool} ${peer}" to make its copies again now`)
+      `${name}. ` + shell`If its disk does not return, run "raftmesh pool drain ${pool} ${peer}" to make its copies again now`)
     if (takers < replicas) advice.push(`Only ${takers} of the ${replicas} nodes that the pool needs are up and take copies: start another`)
     return advice.length > 0 ? advice : ['"raftmesh pool status" shows the repairs and alarms']
   }

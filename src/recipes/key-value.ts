@@ -68,7 +68,10 @@ export interface Row {
   readonly createRevision: number
   /** Revision of the last write. */
   readonly modRevision: number
-  /** Number of writes since the key was created, from 1. */
+  /**
+   * Rises with each write, and never repeats for this key. So a new key begins above the versions of deleted keys, and at 1 only if there
+   * are none. It rises by one, but jumps after a restore, a recovery or a merge.
+   */
   readonly version: number
   /** Id of the lease that the key is deleted with; 0 for none. */
   readonly lease: number
@@ -164,7 +167,8 @@ export interface Comparison {
 /** Options of an item that is pushed to a queue. */
 export interface ItemOptions {
   /**
-   * Identifies the item, in at most 255 bytes. While the group remembers the id (see the setting `dedupe`), pushing it again adds nothing.
+   * Identifies the item, in at most 255 bytes. Pushing it again adds nothing while the item is in the queue, or among the last
+   * `dedupe` finished ones.
    */
   id?: string | undefined
   /**
@@ -195,7 +199,9 @@ export type QueueOperation =
   /** Acknowledges a taken item, with its `result`. If it is no longer held, the transaction throws LockLostError and changes nothing. */
   | { type: 'ack', item: { readonly queue: string, readonly token: number, readonly sequence: number }, result?: Value | undefined }
 
-export type TxnOperation = BatchOperation | QueueOperation
+export type TxnOperation = Exclude<BatchOperation, { type: 'set' }> | QueueOperation
+  /** With `keepTtl`, the key keeps its ttl or its lease, and a new key is permanent. It excludes `ttl` and `lease`. */
+  | { type: 'set', key: Key, value: Value, lease?: number | undefined, ttl?: Duration | undefined, keepTtl?: boolean | undefined }
   | { type: 'get', key: Key }
   /** See {@link KeyValue.increment}. If it fails, the whole transaction does. */
   | { type: 'increment', key: Key, by?: number | undefined, ttl?: Duration | undefined }
@@ -205,8 +211,8 @@ export type TxnOperation = BatchOperation | QueueOperation
   | { type: 'count', limit?: number | undefined } & KeyRange
   | { type: 'deleteRange', limit?: number | undefined } & KeyRange
   /**
-   * Creates a key that sorts after all keys that were appended under `prefix` before. The key is `prefix`, the revision (8 bytes) and the
-   * position of the operation (2 bytes).
+   * Creates a key that sorts after all keys that were appended under `prefix` before, also in a namespace from which they were imported.
+   * The key is `prefix` and 22 characters, such as `0000000000000128-00000`.
    */
   | { type: 'append', prefix: Key, value: Value, lease?: number | undefined }
 
@@ -338,7 +344,7 @@ export interface KeyValue {
   /**
    * Returns the value parsed as JSON, or undefined if there is no such key. `T` is not checked at run time.
    *
-   * @throws InvalidArgumentError if the value is not JSON
+   * @throws InvalidArgumentError if the value is not JSON, or has a number that JavaScript would round
    * @deprecated Use `json<T>().get(key)`, or `json(schema)` to check the value. They throw InvalidValueError for an invalid one.
    */
   getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>
@@ -348,7 +354,10 @@ export interface KeyValue {
   delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>
   /** Deletes a range of keys at one revision. Throws TooLargeError if it has more than 10,000 keys and no `limit`. */
   deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>
-  /** Returns keys in byte order, as strings (UTF-8). Returns all of them unless `limit` is given, as of one revision. */
+  /**
+   * Returns keys in byte order, as strings, and as of one revision. Returns all of them unless `limit` is given. Throws
+   * InvalidArgumentError if one is not UTF-8: `rows` returns bytes.
+   */
   keys: (options?: KeysOptions) => Promise<string[]>
   /** Returns one page of rows, in the byte order of their keys. */
   scan: (options?: ScanOptions) => Promise<Page>

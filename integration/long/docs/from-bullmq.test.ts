@@ -150,12 +150,12 @@ describe('ids', () => {
     expect(await queue.push('fourth', { id: 'home' })).toMatchObject({ fresh: true })
   })
 
-  onOurs('forgets the oldest id even if its item still waits', async ({ queue }) => {
+  onOurs('keeps the id of an item that still waits', async ({ queue }) => {
     expect(await queue.settings()).toMatchObject({ dedupe: 10_000 })
     await queue.configure({ dedupe: 2 })
     for (const id of ['a', 'b', 'c']) await queue.push(id, { id })
-    expect(await queue.get('a')).toBeUndefined()
-    expect(await queue.push('a', { id: 'a' })).toMatchObject({ fresh: true })
+    expect(await queue.get('a')).toMatchObject({ state: 'ready' })
+    expect(await queue.push('a', { id: 'a' })).toMatchObject({ fresh: false })
   })
 })
 
@@ -324,8 +324,9 @@ describe('results and history', () => {
     expect(await queue.getCompletedCount()).toBe(2)
   })
 
-  onOurs('measures the age in milliseconds', async ({ queue, take }) => {
-    await queue.configure({ keep: { age: 1_000 } })
+  onOurs('needs the unit of a short age', async ({ queue, take }) => {
+    await expect(queue.configure({ keep: { age: 1_000 } })).rejects.toThrow('without a unit')
+    await queue.configure({ keep: { age: '1s' } })
     await queue.push('job')
     await (await take()).ack()
     await expect.poll(async () => await queue.finished.list(), PATIENT).toEqual([])

@@ -6,6 +6,7 @@ import { printLines, table, textField, toJson } from '../output.js'
 import { MAX_WAITING } from '../../recipes/cron/types.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { FORMS, parseTime } from '../../base/values.js'
+import { shell } from '../../base/shell.js'
 import { reach } from '../shared-options.js'
 import { unsetOptions } from '../unset-options.js'
 import { withClient } from '../with-client.js'
@@ -164,9 +165,10 @@ async function obstacles (client: KeyValue, namespace: string, job: Job, signal:
   const needsWorker = workers?.rows.length === 0 && (paused || next !== undefined || overdueBy !== undefined)
   const overdue = overdueBy === undefined ? '' : `, and has been due for ${Math.round(overdueBy / 1_000)} s`
   return [
-    paused && `is paused. Resume it with "raftmesh cron resume ${namespace} ${name}"`,
-    aheadBy !== undefined && `rests, because a clock was ahead. Correct the clock, and run "raftmesh cron rewind ${namespace} ${name}"`,
-    needsWorker && `has no worker${overdue}. Start one with "raftmesh cron run ${namespace} ${name} -- CMD"`
+    paused && shell`is paused. Resume it with "raftmesh cron resume ${namespace} ${name}"`,
+    aheadBy !== undefined &&
+      shell`rests, because a clock was ahead. Correct the clock, and run "raftmesh cron rewind ${namespace} ${name}"`,
+    needsWorker && `has no worker${overdue}. ` + shell`Start one with "raftmesh cron run ${namespace} ${name} -- CMD"`
   ].filter(reason => reason !== false)
 }
 
@@ -297,7 +299,7 @@ const cronOptions = {
   at: { type: 'string', value: 'TIME', help: 'or a single time, such as 2030-01-01T00:00:00Z or 2030-01-01T09:30:00+02:00' },
   'time-zone': { type: 'string', value: 'ZONE', help: 'time zone of the expression, such as Europe/Berlin (default UTC)' },
   delivery: { type: 'string', value: 'HOW', help: 'at-most-once or at-least-once (cron add needs it)' },
-  missed: { type: 'string', value: 'HOW', help: 'what to do with ticks while nothing could run them: skip (default), once or all' },
+  missed: { type: 'string', value: 'HOW', help: 'ticks that nothing could run: skip, once (default for at-least-once) or all' },
   grace: { type: 'string', value: 'MS', help: 'a tick counts as missed after this time (default 30000)' },
   overlap: {
     type: 'string', value: 'HOW',

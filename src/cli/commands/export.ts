@@ -70,7 +70,8 @@ async function * linesOf (pages: AsyncIterable<readonly Row[]>, end: string): As
 }
 
 function lineOf ({ key, value, ttl }: Row, mark: 'start' | 'end' | undefined): string {
-  return toJson({ ...textField('key', key), ...textField('value', value), ttl, export: mark })
+  // With its unit, because an import refuses a number that may mean seconds or a date.
+  return toJson({ ...textField('key', key), ...textField('value', value), ttl: ttl === undefined ? undefined : `${ttl}ms`, export: mark })
 }
 
 export const exportCommands = {

@@ -1,16 +1,18 @@
 import { ConflictError, InvalidArgumentError, MembershipError, NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
-import { checkBoolean, checkInteger, checkOptions, describe, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { checkBoolean, checkInteger, checkOptions, describe, checkOptionNames, withOwnBytes } from '../../base/arguments.js'
 import { checkConditions } from '../../base/conditions.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
+import { dialectError } from './dialects.js'
 import { checkExtraRun, extraTick, withExtraRun } from './extra-run.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob, withLimit } from './job.js'
 import { overdueBy } from './overdue.js'
 import {
   encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun, workersPrefix
 } from './rows.js'
+import { isUnixSeconds, unixSecondsError } from '../shared/unix-seconds.js'
 import { Worker } from './worker.js'
 import { printAs } from '../../base/print-as.js'
 import { slowDown } from '../shared/waiting.js'
@@ -21,7 +23,7 @@ import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, RemovableOptions, Run, RunHandler, RunOptions, Subscription,
   TriggerOptions, UpdateOptions
 } from './types.js'
-import type { Changes, Row } from '../key-value.js'
+import type { Changes, Row, TxnOperationResult } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -53,6 +55,7 @@ export class Cron implements CronApi {
     }
     const own = withOwnBytes(job)
     const { name, ...given } = own
+    if (isUnixSeconds(atOf(own))) await this.#checkIsStored(name, atOf(own), signal)
     for (let tries = 1; ; tries++) {
       const added = await this.#create(own, signal)
       if (added !== undefined) return added
@@ -60,7 +63,7 @@ export class Cron implements CronApi {
       try {
         return await this.#change(name, { signal }, (definition, now) => {
           // A deploy must not end an operator's pause.
-          if (ifExists === 'replace') return newDefinition({ ...own, paused: own.paused ?? definition.paused }, now)
+          if (ifExists === 'replace') return newDefinition({ ...own, paused: own.paused ?? definition.paused }, now, definition)
           return ifExists === 'keep' ? definition : changedDefinition(definition, given, now)
         })
       } catch (error) {
@@ -76,19 +79,25 @@ export class Cron implements CronApi {
     const now = this.context.clock.wall()
     const definition = newDefinition(job, now)
     const { name } = job
-    const { succeeded } = await this.context.kv.txn({
+    const refusal = dialectError(definition.schedule)
+    // A stored job may have this schedule, and programs declare their jobs at each start.
+    if (refusal !== undefined && await this.#known(name, signal) !== undefined) return undefined
+    if (refusal !== undefined) throw refusal
+    const { succeeded, results } = await this.context.kv.txn({
       compare: [{ key: jobKey(name), exists: false }],
       then: [
         { type: 'deleteRange', prefix: runsPrefix(name) },
         { type: 'set', key: jobKey(name), value: encodeRecord(definition) },
-        { type: 'set', key: progressKey(name), value: encodeRecord({ ...BEGINNING, maxExpiries: definition.maxExpiries }) }
+        { type: 'set', key: progressKey(name), value: encodeRecord({ ...BEGINNING, maxExpiries: definition.maxExpiries }) },
+        { type: 'get', key: jobKey(name) }
       ]
     }, { signal })
-    return succeeded ? viewJob(name, definition, 1, BEGINNING, now) : undefined
+    return succeeded ? viewJob(name, definition, writtenVersion(results), BEGINNING, now) : undefined
   }
 
   async update (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: UpdateOptions): Promise<Job> {
     const own = withOwnBytes(changes)
+    if (isUnixSeconds(atOf(own))) await this.#checkIsStored(name, atOf(own), options?.signal)
     return await this.#change(name, options, (definition, now) => changedDefinition(definition, own, now), own?.paused !== undefined)
   }
 
@@ -131,14 +140,14 @@ export class Cron implements CronApi {
   }
 
   async get (name: string, options: AbortOptions = {}): Promise<Job | undefined> {
-    warnOfIgnored(options, 'cron.get')
+    checkOptionNames(options, 'cron.get')
     const { signal } = options
     const found = await this.#known(checkName(name, 'The name of a job'), signal)
     return found === undefined ? undefined : await this.#viewWithOverdue(name, found, signal)
   }
 
   async list (options: AbortOptions = {}): Promise<Job[]> {
-    warnOfIgnored(options, 'cron.list')
+    checkOptionNames(options, 'cron.list')
     const { signal } = options
     const progress = new Map<string, Seen<JobProgress>>()
     const jobs = new Map<string, Known>()
@@ -232,22 +241,31 @@ export class Cron implements CronApi {
       if (version !== undefined && job.version !== version) throw otherVersion(name, version, job.version)
       const now = this.context.clock.wall()
       const definition = to(job.record, now)
+      const refusal = sameSchedule(job.record.schedule, definition.schedule) ? undefined : dialectError(definition.schedule)
+      if (refusal !== undefined) throw refusal
       const unpaused = setsPause || !definition.paused ? undefined : progress.record.unpaused
       // Many processes may declare the same job at once. Nothing is written, so they do not get in each other's way.
       const isSame = encodeRecord(definition) === encodeRecord(job.record) && unpaused === progress.record.unpaused
       if (isSame) return this.#view(name, found)
       const restart = restartAfter(job.record, definition, progress.record)
       const moved: JobProgress = { ...progress.record, unpaused, restart, maxExpiries: definition.maxExpiries }
-      const { succeeded } = await this.context.kv.txn({
+      const { succeeded, results } = await this.context.kv.txn({
         compare: [{ key: jobKey(name), modRevision: job.revision }, { key: progressKey(name), modRevision: progress.revision }],
         then: [
           { type: 'set', key: jobKey(name), value: encodeRecord(definition) },
-          { type: 'set', key: progressKey(name), value: encodeRecord(moved) }
+          { type: 'set', key: progressKey(name), value: encodeRecord(moved) },
+          { type: 'get', key: jobKey(name) }
         ]
       }, { signal })
-      if (succeeded) return viewJob(name, definition, job.version + 1, moved, now)
+      if (succeeded) return viewJob(name, definition, writtenVersion(results), moved, now)
       if (tries === TRIES) throw contended(name)
     }
+  }
+
+  /** Refuses a time that looks like seconds, unless the job has it already: programs declare their jobs at each start. */
+  async #checkIsStored (name: string, at: number, signal: AbortSignal | undefined): Promise<void> {
+    const found = await this.#known(checkName(name, 'The name of a job'), signal)
+    if (found === undefined || !sameSchedule(found.job.record.schedule, { at })) throw unixSecondsError(at, `the job "${name}"`)
   }
 
   async #known (name: string, signal: AbortSignal | undefined): Promise<Known | undefined> {
@@ -289,6 +307,12 @@ export class Cron implements CronApi {
   }
 }
 
+/** Returns the `at` of options that are not checked yet, or NaN if it is no number. */
+function atOf (options: { readonly schedule?: unknown } | undefined): number {
+  const { at } = Object(options?.schedule) as { at?: unknown }
+  return typeof at === 'number' ? at : NaN
+}
+
 function knownOf (job: Seen<Definition>, progress: Seen<JobProgress>): Known {
   return { job: { ...job, record: withLimit(job.record, progress.record) }, progress }
 }
@@ -305,6 +329,9 @@ function checkUpdate (options: UpdateOptions | undefined): UpdateOptions {
   const version = options?.version === undefined ? undefined : checkInteger(options.version, 1, Number.MAX_SAFE_INTEGER, 'version')
   return { ...options, version }
 }
+
+/** Returns the version of a job from a transaction that ends with a `get` of it. Only the group knows where versions begin, or jump. */
+const writtenVersion = (results: readonly TxnOperationResult[]): number => (results.at(-1) as { row: Row }).row.version
 
 function nameOf (row: Row): string {
   const key = parseKey(row.key)

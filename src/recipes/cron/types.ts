@@ -47,7 +47,7 @@ export interface JobOptions {
   /** IANA name of the time zone of a cron expression. Default `UTC`. */
   readonly timeZone?: string | undefined
   readonly delivery: Delivery
-  /** Default `skip`. */
+  /** Default `once` for an `at-least-once` job, and otherwise `skip`. */
   readonly missed?: Missed | undefined
   /** Time in ms after which a tick counts as missed. Default 30,000. */
   readonly grace?: Duration | undefined
@@ -91,7 +91,7 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
   readonly data: Uint8Array
   readonly timeout?: number | undefined
   readonly maxExpiries?: number | undefined
-  /** Number of changes to the job, from 1. Pass it to `update` or `remove` to change only this version. */
+  /** Rises with each change, and never repeats for this name. Pass it to `update` or `remove` to change only this version. */
   readonly version: number
   /** All ticks up to this time are decided: they were run, will be run, or are skipped. */
   readonly decidedUpTo: Date
@@ -276,6 +276,8 @@ export interface Definition {
   readonly timeout?: number
   /** Absent for no limit. See {@link JobProgress.maxExpiries}. */
   readonly maxExpiries?: number
+  /** Set if an `at-least-once` job has asked for `missed: 'skip'`. Up to 0.7.0, that was the default. Those clients drop the field. */
+  readonly skipIsChosen?: true | undefined
 }
 
 /** How far the schedule of a job is processed. The scheduler writes it in every transaction, so that concurrent schedulers conflict. */

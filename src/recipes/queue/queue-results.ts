@@ -2,7 +2,7 @@ import { formatConverted } from '../../base/json.js'
 import { checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
-import { InvalidArgumentError, InvalidValueError, MembershipError, messageOf, TooLargeError } from '../../errors.js'
+import { InvalidArgumentError, InvalidValueError, MembershipError, TooLargeError } from '../../errors.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
@@ -28,14 +28,10 @@ export function keepChanges (setting: keyof typeof KEPT, keep: KeepSetting<Durat
   throw new InvalidArgumentError(`${setting}.${zero} is 0: ${advice}`)
 }
 
-const MINUTE_MS = 60_000
-const DAY_IN_SECONDS = 86_400
-
-/** Warns of an age that was probably meant in seconds, as BullMQ counts it: less than a minute, or the seconds of whole days. */
-export function warnIfSeconds (setting: keyof typeof KEPT, age: Duration | undefined): void {
-  if (typeof age !== 'number' || (age >= MINUTE_MS && (age % DAY_IN_SECONDS !== 0 || age % MINUTE_MS === 0))) return
-  warnOnce('RAFTMESH_DURATION_UNIT', `The age ${age} of the setting ${setting} is in ms, so ${KEPT[setting][0]} are deleted after ` +
-    `${age / 1_000} s. Write '${age}s' if you mean seconds, or '${age}ms' to confirm it`)
+/** Returns the refusal of an age for which `doubtfulAge` returns `ms`. */
+export function ageError (setting: keyof typeof KEPT, ms: number): InvalidArgumentError {
+  return new InvalidArgumentError(`The age of the setting ${setting} is ${ms} without a unit. As ms, it would delete ${KEPT[setting][0]} ` +
+    `after ${ms / 1_000} s: write '${ms}s' for seconds, or '${ms}ms'`)
 }
 
 /**
@@ -54,11 +50,9 @@ export function toResult (result: unknown, onInvalid: (error: unknown) => void):
   }
 }
 
-/** Like {@link toResult}, for the option `result` of an acknowledgement. */
-export function toAckResult (queue: string, result: unknown): ItemResult | undefined {
-  return toResult(result, error => {
-    warnOnce('RAFTMESH_RESULT_DROPPED', `An item of queue ${queue} is acknowledged without its result. ${messageOf(error)}`)
-  })
+/** Like {@link toResult}, for the option `result` of an acknowledgement. It throws for an invalid one, so the item stays taken. */
+export function toAckResult (result: unknown): ItemResult | undefined {
+  return toResult(result, error => { throw error })
 }
 
 /** Returns a progress as it is stored. Throws if it is no JSON value, or too large. */

@@ -1,4 +1,5 @@
 import { Client } from '../../../src/client/client.js'
+import { PastRows } from '../../../src/machine/kv/rows/past-rows.js'
 import { KvMachine } from '../../../src/machine/index.js'
 import { BufferedView } from '../../../src/machine/kv/rows/buffered-view.js'
 import { CommandStreams } from '../../../src/net/command-port.js'
@@ -30,6 +31,7 @@ export class CostMeter implements Disposable {
     this.#count(BufferedView.prototype, ['rows', 'records'], 'rows', found => found.length)
     this.#count(KvMachine.prototype, ['row', 'rowNow'], 'rows', () => 1)
     this.#countResolved(KvMachine.prototype, 'rows', ({ rows }) => rows.length)
+    this.#countResolved(PastRows.prototype, 'page', ({ rows }) => rows.length)
     this.#countResolved(KvMachine.prototype, 'leaseKeys', keys => keys.length)
     this.#countResolved(Client.prototype, 'ask', answer => {
       const { changes = [] } = answer as { changes?: Array<{ events: unknown[] }> }

@@ -6,7 +6,8 @@ import { readResult, resultTakesSpace, writeResult } from '../commands/result-co
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
 import { increment } from '../rules/increment.js'
 import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
-import { deleteKey } from '../rules/write-row.js'
+import { replace } from '../rules/replace.js'
+import { runDelete } from '../rules/write-row.js'
 import { ITEM_WORK, RANGE_WORK } from './definition.js'
 import type { Input } from '../commands/kv-bytes.js'
 import type { OpOf, TxnOp, TxnOpResult } from '../commands/kv-types.js'
@@ -46,7 +47,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     write: (out, { key }) => out.byte(2).bytes(key),
     read: { 2: input => ({ type: 'delete', key: input.key() }) },
     result: DELETED,
-    run: ({ view }, { key }) => ({ type: 'delete', deleted: deleteKey(view, key) ? 1 : 0 })
+    run: ({ view, context }, { key }) => ({ type: 'delete', deleted: runDelete(view, key, context) ? 1 : 0 })
   },
   get: {
     set: 1, needsTime: false, takesSpace: false, attachesLease: false, work: 1,
@@ -92,6 +93,14 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     read: { 10: input => ({ type: 'increment', key: input.key(), by: input.signed(), ...(input.flag() ? { ttl: readTtl(input) } : {}) }) },
     result: { write: (out, sum) => out.byte(10).signed(sum.value), read: { 10: input => ({ type: 'increment', value: input.signed() }) } },
     run: increment
+  },
+  replace: {
+    set: NEEDED_SETS.keptExpiries, work: 1, needsTime: false, takesSpace: true, attachesLease: false,
+    uses: (uses, { key, value }) => { uses.writes(key); uses.value(value) },
+    write: (out, { key, value }) => out.byte(20).bytes(key).bytes(value),
+    read: { 20: input => ({ type: 'replace', key: input.key(), value: input.bytes() }) },
+    result: { write: out => out.byte(20), read: { 20: () => ({ type: 'replace' }) } },
+    run: replace
   },
   scan: {
     set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,

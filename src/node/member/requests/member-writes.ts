@@ -50,6 +50,8 @@ export interface MemberWritesInit extends LeaderCallsInit {
   readonly openGroup: () => GroupParts | undefined
   /** Returns the state that this member has applied. Undefined if it has no KV now. */
   readonly state: () => Pick<KvState, 'absorbedRevision' | 'leaseClaim' | 'leases'> | undefined
+  /** Returns what writes of the KV must wait for after a restart of the group, if anything. */
+  readonly resuming: () => Promise<void> | undefined
   /** Returns what the result of an applied write of the KV must wait for, if anything. */
   readonly datesCheckedAfter: (write: PendingWrite) => Promise<void> | undefined
 }
@@ -94,10 +96,8 @@ export class MemberWrites {
   }
 
   #callWith (write: PendingWrite, kv: boolean, options: RequestOptions, elsewhere: boolean): Promise<Proposed> {
-    const { member: { namespace, leading }, node, openGroup } = this.init
-    // A new write on the leader gets no id, so it needs no copies unless it must wait for earlier writes.
-    const staysHere = leading && options.once === undefined && this.#sender?.order.isEmpty !== false
-    const copies = elsewhere && isFirstHop(options) && !staysHere
+    const { member: { namespace }, node, openGroup } = this.init
+    const copies = elsewhere && isFirstHop(options)
       ? new RepeatedWrite(this.#sender ??= new WriteSender(node), `a write in ${namespace}`, options.once)
       : undefined
     const idOfCopy = (): WriteId | undefined => copies === undefined ? options.once : copies.id
@@ -129,6 +129,8 @@ export class MemberWrites {
   ): Promise<Proposed> {
     const { member, node } = this.init
     const open = this.init.openGroup() as GroupParts
+    const resuming = this.init.resuming()
+    if (resuming !== undefined) await resuming
     const append = (checked?: NewWrite): Promise<Proposed> => this.#append(group, open, { write, checked }, kv, options, waitMs)
     const applied = await (once === undefined ? append() : open.writes.once(group, once, options.origin ?? node.self.toString(), append))
     if (!kv) return applied
