@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
 import { cluster, http, useOneGateway } from '../support/one-gateway.js'
 

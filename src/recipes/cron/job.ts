@@ -6,7 +6,6 @@ import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
 import { ticksOfJob } from './next-tick.js'
 import { advanced, aheadBy, rewound } from './rewind.js'
 import { FORMS, parseTime } from '../../base/values.js'
-import { warnOnce } from '../../base/warn.js'
 import type { StoredSchedule } from './schedule.js'
 import type {
   Definition, Delivery, Job, JobOptions, JobProgress, Missed, NewJob, RemovableOptions, Schedule, SkipReason, StoredSkip

@@ -1,7 +1,6 @@
 import { formatConverted } from '../../base/json.js'
 import { checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
-import { warnOnce } from '../../base/warn.js'
 import { InvalidArgumentError, InvalidValueError, MembershipError, TooLargeError } from '../../errors.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest'
 import { InvalidArgumentError, LockLostError, MembershipError, NoResultError, TooLargeError } from '../../../src/errors.js'
 import { MAX_RESULT_BYTES } from '../../../src/machine/kv/commands/result-codec.js'
 import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
@@ -21,13 +21,6 @@ const text = (value: Uint8Array | undefined): string | undefined => value === un
 const sleep = async (ms: number): Promise<void> => { await new Promise<void>(resolve => { world.clock.setTimer(ms, resolve) }) }
 const reasonOf = async (waiting: Promise<unknown>): Promise<unknown> => await waiting.catch((error: unknown) => error instanceof NoResultError ? error.reason : error)
 const closed = (error: Error): void => { expect(error.name).toBe('ClosedError') }
-
-function warnings (): unknown[] {
-  const warned: unknown[] = []
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(message => { warned.push(message) })
-  onTestFinished(() => { spy.mockRestore() })
-  return warned
-}
 
 function start (handler: (item: QueueItem) => unknown, client = world.client()): void {
   client.queue('q').consume(handler, { worker: 'w', backoff: 0 }).catch(closed)
