@@ -7,6 +7,7 @@ import { printLines, table, textField, toJson } from '../output.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkJsonShape } from '../../base/json-limits.js'
 import { JsonSource } from '../../base/json-source.js'
+import { shell } from '../../base/shell.js'
 import { parseNumber } from '../../base/values.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { CONSUMER_LIMITS } from '../../machine/kv/commands/queue-options.js'
@@ -71,8 +72,9 @@ function parseItems (json: string): NewItem[] {
 }
 
 export async function listItems (
-  client: Recipes & MemberSource, { positionals: [, name = '', state = ''], ...parsed }: Parsed, { signal, output, json }: DataContext
+  client: Recipes & MemberSource, parsed: Parsed, { signal, output, json }: DataContext
 ): Promise<number> {
+  const [, name = '', state = ''] = parsed.positionals
   const page = { limit: parsed.number('limit'), after: parsed.number('after'), signal }
   const wanted = toState(state, parsed.command)
   const newest = parsed.flag('newest')
@@ -87,6 +89,7 @@ export async function listItems (
     if (json) output.out(toJson(done.map(statusJson)))
     else if (done.length > 0) printLines(output, table([['ITEM', 'ID', ...ifKeyed('KEY'), 'ATTEMPTS', 'HOLDER', 'RESULT'], ...rows]))
     await nameHolders(client, done, { signal, output, json })
+    if (!newest) await noteMore(client, parsed, 'done', done, { signal, output, json })
     return 0
   }
   const items = await client.queue(name).list(wanted, page)
@@ -104,10 +107,25 @@ export async function listItems (
   if (json) output.out(toJson(items.map(({ value, ...item }) => ({ ...item, ...textField('value', value) }))))
   else if (items.length > 0) printLines(output, table([heads, ...items.map(cells)]))
   if (isTaken) await nameHolders(client, items, { signal, output, json })
+  await noteMore(client, parsed, wanted, items, { signal, output, json })
   return 0
 }
 
-export const peekItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+/** Says how to go on if a list has not reached the last item of its state. */
+async function noteMore (
+  client: Recipes, { positionals: [namespace, name = ''] }: Parsed, state: QueueItemStatus['state'],
+  shown: ReadonlyArray<{ readonly sequence: number }>, { signal, output }: DataContext
+): Promise<void> {
+  const after = shown.at(-1)?.sequence
+  if (after === undefined) return
+  const [queue, next] = [client.queue(name), { after, limit: 1, signal }]
+  if ((state === 'done' ? await queue.finished.list(next) : await queue.list(state, next)).length === 0) return
+  const command = shell`raftmesh queue list --after ${after} ${namespace} ${name} ${state}`
+  output.err(`There are more items: go on with "${command}"`, { isResult: true })
+}
+
+export const peekItems: RecipeHandler = async (client, parsed, { signal, output, json }) => {
+  const [, name = ''] = parsed.positionals
   const options = { limit: parsed.number('limit'), signal }
   const queue = client.queue(name)
   const items = parsed.flag('dead') ? await queue.deadLetters.list(options) : await queue.peek(options)
@@ -116,6 +134,7 @@ export const peekItems: RecipeHandler = async (client, { positionals: [, name = 
     ['ITEM', 'ID', 'ATTEMPTS', 'VALUE'],
     ...items.map(({ sequence, id, attempts, value }) => [String(sequence), id ?? '', String(attempts), Buffer.from(value).toString()])
   ]))
+  await noteMore(client, parsed, parsed.flag('dead') ? 'dead' : 'ready', items, { signal, output, json })
   return 0
 }
 

@@ -168,6 +168,14 @@ it('queue peek prints each item on one line, whatever its content is', async () 
   expect(lines[1]).toBe('1      i\\r   0          two\\nlines \\u001b[31m')
 })
 
+it.each([[peekItems, ['peek', '/raft/a', 'q']], [listItems, ['list', '/raft/a', 'q', 'ready']]])('a list says if it is not whole: %#', async (command, words) => {
+  const lastLine = async (): Promise<string | undefined> => (await type(command as Command, ['queue', ...words])).lines.at(-1)
+  await world.run(client.queue('q').pushMany(Array.from({ length: 10 }, () => ({ value: 'mail' }))))
+  expect(await lastLine()).toMatch(/^10 .*mail$/)
+  await world.run(client.queue('q').push('mail'))
+  expect(await lastLine()).toBe('There are more items: go on with "raftmesh queue list --after 10 /raft/a q ready"')
+})
+
 describe('a queue', () => {
   it('takes items for later and with a priority', async () => {
     await run(pushItem, 'push', 'plain')
