@@ -25,7 +25,7 @@ beforeAll(async () => {
 afterAll(async () => { await nodes[Symbol.asyncDispose]() })
 
 async function startOver (limits: QuotaOptions): Promise<void> {
-  await cluster.deleteRange({ prefix: '' })
+  await cluster.deleteRange({ all: true })
   await cluster.setQuota(limits)
 }
 
@@ -50,7 +50,7 @@ describe('a quota', () => {
       expect(error).toMatchObject({ outcome: 'refused', message: expect.stringContaining(`${NS} uses 0 of its 100 bytes, and this write needs 101 more`) })
       const results = await Promise.allSettled([1, 200, 1, 200].map(async (size, i) => await handle.set(`k${i}`, 'v'.repeat(size))))
       expect(results.map(one => one.status === 'rejected' ? (one.reason as Error).name : 'done')).toEqual(['done', 'QuotaExceededError', 'done', 'QuotaExceededError'])
-      expect((await handle.deleteRange({ prefix: '' })).deleted).toBe(2)
+      expect((await handle.deleteRange({ all: true })).deleted).toBe(2)
     }
     await expect(client.queue('q').push('v'.repeat(100))).rejects.toThrow(QuotaExceededError)
     await cluster.setQuota({ keys: 0 })

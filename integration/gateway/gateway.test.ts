@@ -104,6 +104,9 @@ describe('keys', () => {
   it('of locks and queues cannot be changed by hand', async () => {
     for (const path of ['/v1/kv/%00lock/x', '/v1/kv?prefix=%00']) expect(await http.status(path)).toBe(400)
     expect(await http.status('/v1/txn', { method: 'POST', body: { then: [{ type: 'deleteRange', prefix: '\0' }] } })).toBe(400)
+    for (const [range, status] of [[{ prefix: '' }, 400], [{ all: true, prefix: '\0' }, 400], [{ all: true }, 200]] as const) {
+      expect(await http.status('/v1/txn', { method: 'POST', body: { else: [{ type: 'deleteRange', ...range }] } })).toBe(status)
+    }
   })
 
   it('are watched without gaps, also after the connection has moved to another node', async () => {

@@ -86,7 +86,7 @@ export function toDelete (key: unknown, options: DeleteOptions = {}): TxnCommand
 }
 
 export function toDeleteRange (options: DeleteRangeOptions = {}): TxnCommand {
-  checkOptions(options, [...rangeKeys, 'limit', ...writeKeys], 'the options of deleteRange')
+  checkOptions(options, [...rangeKeys, 'all', 'limit', ...writeKeys], 'the options of deleteRange')
   return { type: 'txn', compare: [], then: [deleteRange(options, 'deleteRange')], else: [] }
 }
 
@@ -264,7 +264,7 @@ function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
       checkOptions(op, ['type', ...rangeKeys, 'limit'], what)
       return { type: 'count', ...spanOf(op), ...limitOf(op.limit) }
     case 'deleteRange':
-      checkOptions(op, ['type', ...rangeKeys, 'limit'], what)
+      checkOptions(op, ['type', ...rangeKeys, 'all', 'limit'], what)
       return deleteRange(op, what)
     case 'append':
       checkOptions(op, ['type', 'prefix', 'value', 'lease'], what)
@@ -282,11 +282,17 @@ function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
 
 function deleteRange (range: DeleteRangeOptions, what: string): TxnOp {
   const { key, prefix, from, to, limit } = range
-  // An undefined variable must not delete every key.
-  if ([key, prefix, from, to].every(bound => bound === undefined)) {
-    throw new InvalidArgumentError(`${what} needs a range: key, prefix, or from and to; { prefix: '' } is all keys`)
+  const isAll = checkBoolean(range.all, false, 'all')
+  // An unset variable, which is undefined or empty, must not delete every key.
+  if (isAll !== [key, prefix, from, to].every(bound => bound === undefined)) {
+    throw new InvalidArgumentError(`${what} needs a range (key, prefix, or from and to) or all: true, but not both`)
   }
-  if (key === undefined && prefix === undefined) checkConditions(range, ['from', 'to'], what)
+  for (const [name, bound] of Object.entries({ prefix, from })) {
+    if (bound === undefined || toKeyBytes(bound, name).byteLength > 0) continue
+    throw new InvalidArgumentError(`${name} of ${what} is empty, so nothing was deleted: pass its value. ` +
+      (to === undefined ? 'To delete all keys, pass all: true instead' : 'To begin at the first key, leave it out'))
+  }
+  if (!isAll && key === undefined && prefix === undefined) checkConditions(range, ['from', 'to'], what)
   return { type: 'delete-range', ...toSpan({ key, prefix, from, to }), ...limitOf(limit) }
 }
 

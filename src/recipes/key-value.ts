@@ -136,6 +136,8 @@ export interface IncrementOptions extends WriteOptions {
 export interface Incremented extends Written { readonly value: number }
 export interface DeleteOptions extends WriteOptions { version?: number | undefined }
 export interface DeleteRangeOptions extends WriteOptions, KeyRange {
+  /** Deletes all keys, apart from those of locks, queues and other recipes. It replaces the range, whose beginning must not be empty. */
+  all?: boolean | undefined
   /**
    * Deletes only this many keys, the first ones. Without a limit, a range of more than 10,000 keys throws TooLargeError and deletes
    * nothing.
@@ -203,7 +205,7 @@ export type TxnOperation = BatchOperation | QueueOperation
   | { type: 'scan', limit?: number | undefined, keysOnly?: boolean | undefined } & KeyRange
   /** Counts the keys of a range, up to `limit`. All ranges of a transaction together can have 10,000 keys. */
   | { type: 'count', limit?: number | undefined } & KeyRange
-  | { type: 'deleteRange', limit?: number | undefined } & KeyRange
+  | { type: 'deleteRange', all?: boolean | undefined, limit?: number | undefined } & KeyRange
   /**
    * Creates a key that sorts after all keys that were appended under `prefix` before. The key is `prefix`, the revision (8 bytes) and the
    * position of the operation (2 bytes).

@@ -25,7 +25,7 @@ const PLAUSIBLE = { namespace: '/raft/samples', string: 'name', number: 1, funct
 const ARGUMENTS: Record<string, unknown[] | undefined> = {
   apply: [new Uint8Array(1)],
   batch: [[{ type: 'set', key: 'key', value: '1' }]],
-  deleteRange: [{ prefix: '' }],
+  deleteRange: [{ all: true }],
   pushMany: [[{ value: '1' }]],
   query: [new Uint8Array(1)],
   'DeadLetters.remove': [[1]],

@@ -46,7 +46,10 @@ const operation = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('delete'), ...key }),
   z.strictObject({ type: z.literal('get'), ...key }),
   z.strictObject({
-    type: z.literal('deleteRange'), ...bytesSchema('prefix', 'Delete all keys that begin with this'), limit: z.int().optional()
+    type: z.literal('deleteRange'),
+    ...bytesSchema('prefix', 'Delete all keys that begin with this'),
+    all: z.boolean().optional().describe('Delete all keys. It replaces the prefix, which must not be empty'),
+    limit: z.int().optional()
   }),
   z.strictObject({
     type: z.literal('append'),
@@ -97,7 +100,9 @@ const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given,
   ack: op => ({ type: 'ack', item: op.item, result: optionalBytes(op, 'result') }),
   delete: op => ({ type: 'delete', key: openKey(op, 'key') }),
   get: op => ({ type: 'get', key: openKey(op, 'key') }),
-  deleteRange: op => ({ type: 'deleteRange', prefix: openKey(op, 'prefix'), limit: op.limit }),
+  deleteRange: op => ({
+    type: 'deleteRange', prefix: (op.all === true ? optionalBytes : openKey)(op, 'prefix'), all: op.all, limit: op.limit
+  }),
   append: op => ({ type: 'append', prefix: openKey(op, 'prefix'), value: requiredBytes(op, 'value'), lease: op.lease })
 }
 
