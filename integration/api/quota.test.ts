@@ -61,10 +61,10 @@ describe('a quota', () => {
     await startOver({ keys: 1 })
     await expect(client.setQuota({})).rejects.toThrow(NotAuthorizedError)
     await client.deleteRange({ from: '\0' })
-    for (const wrong of [undefined, null, 5, { bytes: -1 }, { bytes: 'much' }, { keys: 1.5 }, { size: 1 }]) {
+    for (const wrong of [undefined, null, 5, { bytes: -1 }, { bytes: 'much' }, { keys: 1.5 }, { size: 1 }, { keys: undefined }, { bytes: undefined, keys: 2 }]) {
       await expect(cluster.setQuota(wrong as QuotaOptions)).rejects.toThrow(InvalidArgumentError)
     }
-    expect((await client.quota()).limits).toEqual({ keys: 1 })
+    for (const handle of [cluster, client]) expect((await handle.quota()).limits).toStrictEqual({ keys: 1 })
   })
 
   it('stops an access token for one prefix, which can still delete', async () => {

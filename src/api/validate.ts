@@ -30,7 +30,11 @@ export function checkMemberChange (options: MemberChange | undefined): MemberCha
   return { expectedIndex: expectedIndexOf(options), force: checkBoolean(options?.force, false, 'force') }
 }
 
-/** @throws InvalidArgumentError */
+/**
+ * Returns the limits without those that are undefined.
+ *
+ * @throws InvalidArgumentError
+ */
 export function checkQuota (quota: QuotaOptions): QuotaLimits {
   // An undefined variable must not remove the quota.
   if (typeof quota !== 'object' || quota === null) {

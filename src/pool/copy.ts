@@ -9,6 +9,7 @@ import { nextStep } from './reconcile.js'
 import { withHooks } from '../api/pool-hooks.js'
 import { isTransient } from '../base/failures.js'
 import { keyOption } from '../api/protections.js'
+import { checkQuota } from '../api/validate.js'
 import type { CopyCondition } from './copy-health.js'
 import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
@@ -180,7 +181,7 @@ export class Copy {
     const cluster = await this.#join(placement, signal)
     await cluster.waitForLeader({ signal })
     const quota = placement.settings?.quota ?? this.init.options.optionsOf(this.name).quota
-    if (quota !== undefined) await cluster.setQuota(quota, { signal })
+    if (quota !== undefined) await cluster.setQuota(checkQuota(quota), { signal })
     const arriving = without(placement.arriving, [this.init.ports.self])
     return await this.#change(assigned, { ...placement, id: cluster.clusterId, arriving }, signal)
   }

@@ -1,3 +1,4 @@
+import { checkQuota } from '../../api/validate.js'
 import { describe } from '../../base/arguments.js'
 import { FORMS, parseSize } from '../../base/values.js'
 import { printLines, table, toJson } from '../output.js'
@@ -30,7 +31,9 @@ function changesOf (parsed: Parsed): QuotaOptions {
 
 const quota: Handler = async (client, parsed, { signal, output, json }) => {
   const changes = changesOf(parsed)
-  if (Object.keys(changes).length > 0) await client.setQuota({ ...(await client.quota({ signal })).limits, ...changes }, { signal })
+  if (Object.keys(changes).length > 0) {
+    await client.setQuota(checkQuota({ ...(await client.quota({ signal })).limits, ...changes }), { signal })
+  }
   const status = await client.quota({ signal })
   printLines(output, json ? [toJson(status)] : table(quotaRows(status)))
   return 0
