@@ -1,12 +1,12 @@
 import { NotAuthorizedError, InvalidArgumentError } from '../../errors.js'
-import { isProgramKey, QUARANTINE, quarantinedKey } from '../../recipes/quarantine.js'
+import { isMissed, QUARANTINE, quarantinedKey } from '../../recipes/quarantine.js'
 import { textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Client, ClusterStats } from '../../api/api.js'
 import type { Command, Handler } from '../command.js'
 
-/** The rows that merges have put in quarantine. `values`: those of them that a program had set, and that have lost a conflict. */
+/** The rows that merges have put in quarantine. `values`: those of them that a program may miss: see {@link isMissed}. */
 export interface Quarantined { quarantine?: { rows: number, values: number } }
 
 /** Returns nothing if there are no such rows, or if the caller may not list them. */
@@ -19,7 +19,7 @@ export async function readQuarantine (client: Client, { state, machineVersion }:
       const { rows, next } = await client.scan({ prefix: QUARANTINE, after, keysOnly: true, consistency: 'stale', signal })
       if (rows.length === 0) break
       quarantine.rows += rows.length
-      quarantine.values += rows.filter(({ key }) => isProgramKey(quarantinedKey(key).key)).length
+      quarantine.values += rows.filter(({ key }) => isMissed(quarantinedKey(key).key)).length
       after = next
     }
   } catch (error) {
@@ -29,10 +29,10 @@ export async function readQuarantine (client: Client, { state, machineVersion }:
   return quarantine.rows === 0 ? {} : { quarantine }
 }
 
-/** Says what to do about values that have lost a conflict. Undefined if there are none. */
+/** Says what to do about the values in quarantine. Undefined if there are none. */
 export function quarantineProblem (namespace: string, { quarantine }: Quarantined): string | undefined {
   if (quarantine === undefined || quarantine.values === 0) return undefined
-  return `a merge has put ${quarantine.values} of the values in quarantine, because their keys had other values here. ` +
+  return `a merge has put ${quarantine.values} of the values, jobs, items or settings of queues in quarantine, where nothing uses them. ` +
     `Read them with "raftmesh quarantine ${namespace}", and then add --delete`
 }
 
