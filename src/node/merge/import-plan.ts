@@ -1,3 +1,4 @@
+import { byteString, fromByteString } from '../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { decodeExpiry, expiryKey } from '../../machine/kv/rules/expiry.js'
@@ -9,6 +10,7 @@ import { decodeTimeline, NO_TIMELINE } from '../../machine/kv/rules/queue-timeli
 import { isProgramKey, isSameValue, QUARANTINE } from '../../recipes/quarantine.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import { decodeRetention, RETENTION_ROW } from '../../recipes/shared/retention.js'
+import { outdatedProgress, withoutWorker } from './other-jobs.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
@@ -55,9 +57,10 @@ const LOCKS = /^\0(?:lock|sem|election|barrier\/all|merging)\//
 const QUEUE_ROW = /^\0queue\/([^\0]+)\/\0(.)/s
 const LOG_ROW = /^(\0log\/[^\0]+\0)(.)/s
 const CONFIG_HISTORY = /^\0config\/[^\0]+\0h/
-const RETENTION = new RegExp(`^\0(?:config|log)/[^\0]+\0${RETENTION_ROW}$`)
+const TRIMMED = /^\0(?:config|log)\/[^\0]+\0/
+const RETENTION = new RegExp(`${TRIMMED.source}${RETENTION_ROW}$`)
 const CLOCK = /^\0clock\//
-const CRON_STATE = /^\0cron\/(?:progress|run|worker)\//
+const CRON_STATE = /^\0cron\/(?:progress|run)\//
 
 /** Prefix of the values of another group that lost a conflict: `\0merged/<cluster id>\0`, followed by the key. */
 export function quarantinePrefix (source: string): Uint8Array { return new TextEncoder().encode(`${QUARANTINE}${source}\0`) }
@@ -114,7 +117,7 @@ export function planSequences (source: string, progress: KvRow | undefined, sequ
  *
  * A lease ends with its group, and so do the keys that it holds: locks, elections and claims. Items of queues are pushed again, including
  * those that a worker had taken, and events of logs are appended again, because their positions in the other group mean nothing in this
- * one.
+ * one. A cron job gets the progress and the runs that this group lacks.
  */
 export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSplit): Promise<Import> {
   const { source, rows, more, progress } = part
@@ -122,6 +125,9 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
   const compare = [progressIs(key, progress)]
   const then: TxnOp[] = []
   const pushes: QueuePush[] = []
+  /** The keys of the progress of jobs that this page deletes. */
+  const deleted = new Set<string>()
+  then.push(...await liftedRetentions(part, own, compare))
   for (const row of rows) {
     const ttl = part.ttls?.get(row)
     const kind: Kind = ttl !== undefined && !hasSet(part, NEEDED_SETS.kvCommands) ? { type: 'quarantine' } : kindOf(row, part)
@@ -129,8 +135,14 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
     else if (kind.type === 'operation') then.push(await withFreePendingId(kind.op, own, compare))
     else if (kind.type === 'event') then.push(...appended(kind, row))
     else if (kind.type === 'quarantine') then.push(quarantined(source, row), ...quarantinedTies(source, row, part.ties?.get(row)))
-    else if (kind.type === 'retention') then.push(...largerRetention(row, await own(row.key), compare))
-    else if (kind.type === 'row' || kind.type === 'keep') {
+    else if (kind.type === 'retention') then.push(...await largerRetention(row, own, compare))
+    else if (kind.type === 'cron-state') {
+      if (!deleted.has(byteString(row.key))) {
+        if (await own(row.key) !== undefined) continue
+        compare.push({ target: 'version', key: row.key, relation: '=', operand: 0 })
+      }
+      then.push({ type: 'put', key: row.key, value: withoutWorker(row) })
+    } else if (kind.type === 'row' || kind.type === 'keep') {
       const here = await own(row.key)
       if (here !== undefined && await standsFor(here, row, ttl, own)) continue
       // A queue that has only seen a progress has this row too, without a setting.
@@ -140,6 +152,11 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
       if (holdsForLaterWrites) compare.push({ target: 'version', key: row.key, relation: '>', operand: 0 })
       else compare.push({ target: 'mod', key: row.key, relation: '=', operand: here?.modRevision ?? 0 })
       then.push(...ops)
+      // The other group's progress belongs to the new schedule. It comes later, maybe in another page.
+      const outdated = here === undefined ? undefined : outdatedProgress(here, ops)
+      if (outdated === undefined) continue
+      deleted.add(byteString(outdated))
+      then.push({ type: 'delete', key: outdated })
     }
   }
   const last = rows.at(-1)?.key ?? progress?.value.subarray(1) ?? new Uint8Array(0)
@@ -160,10 +177,32 @@ async function withFreePendingId (push: OpOf<'push'>, own: ReadOwn, compare: Com
 }
 
 /** Takes the other group's `history` or `retain` if it is the larger one, whatever `onSplit` says. */
-function largerRetention ({ key, value }: KvRow, own: KvRow | undefined, compare: Compare[]): TxnOp[] {
-  if ((decodeRetention(value) ?? 0) <= (decodeRetention(own?.value) ?? 0)) return []
-  compare.push({ target: 'mod', key, relation: '=', operand: own?.modRevision ?? 0 })
+async function largerRetention ({ key, value }: Pick<KvRow, 'key' | 'value'>, own: ReadOwn, compare: Compare[]): Promise<TxnOp[]> {
+  const here = await own(key)
+  const log = LOG_ROW.exec(byteString(key))?.[1]
+  const isNewLog = here === undefined && log !== undefined && await own(fromByteString(`${log}n`)) === undefined
+  if (limitOf(value) <= (isNewLog ? 0 : limitOf(here?.value))) return []
+  compare.push({ target: 'mod', key, relation: '=', operand: here?.modRevision ?? 0 })
   return [{ type: 'put', key, value }]
+}
+
+/** Without a number, or with 0, all entries are kept. */
+const limitOf = (retention: Uint8Array | undefined): number => decodeRetention(retention) || Infinity
+
+/** Ends the trimming of the logs and configurations that have no number in the other group. That row would be their first one. */
+async function liftedRetentions ({ rows, progress }: ImportPart, own: ReadOwn, compare: Compare[]): Promise<TxnOp[]> {
+  const ops: TxnOp[] = []
+  let before = byteString(readProgress(progress).after ?? new Uint8Array(0))
+  for (const row of rows) {
+    const text = row.key[0] === 0 ? byteString(row.key) : ''
+    const [prefix] = TRIMMED.exec(text) ?? []
+    if (prefix !== undefined && !before.startsWith(prefix) && !RETENTION.test(text)) {
+      const key = fromByteString(prefix + RETENTION_ROW)
+      if (await own(key) !== undefined) ops.push(...await largerRetention({ key, value: fromByteString('0') }, own, compare))
+    }
+    before = text
+  }
+  return ops
 }
 
 /** Returns the operation that puts the link of an item next to that item in quarantine, if it has one. */
@@ -212,7 +251,7 @@ export function lastWriter (own: Pick<KvRow, 'modTime'>, other: Pick<KvRow, 'mod
 }
 
 type Kind =
-  | { readonly type: 'row' | 'keep' | 'retention' | 'quarantine' | 'ended' }
+  | { readonly type: 'row' | 'keep' | 'retention' | 'cron-state' | 'quarantine' | 'ended' }
   | { readonly type: 'push', readonly push: QueuePush }
   | { readonly type: 'operation', readonly op: OpOf<'push'> }
   | { readonly type: 'event', readonly prefix: Uint8Array, readonly count: Uint8Array }
@@ -223,7 +262,8 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
   const text = Buffer.from(key).toString('latin1')
   const [, queue, table] = QUEUE_ROW.exec(text) ?? []
   if (queue !== undefined) return queueKind(row, Buffer.from(queue, 'latin1').toString(), table, part)
-  if (lease !== 0 || LOCKS.test(text) || CRON_STATE.test(text) || CLOCK.test(text)) return { type: 'ended' }
+  if (lease !== 0 || LOCKS.test(text) || CLOCK.test(text)) return { type: 'ended' }
+  if (CRON_STATE.test(text)) return { type: 'cron-state' }
   if (CONFIG_HISTORY.test(text)) return { type: 'quarantine' }
   if (RETENTION.test(text)) return { type: 'retention' }
   const [, log, letter] = LOG_ROW.exec(text) ?? []

@@ -569,14 +569,24 @@ describe('the command of an import', () => {
 })
 
 describe('the retention of a configuration and of a log', () => {
-  it.each([['500', '20000', '20000'], ['20000', '500', '20000'], [undefined, '500', '500']])('is the larger of %s and %s', async (own, other, kept) => {
+  it.each([
+    ['500', '20000', '20000'], ['20000', '500', '20000'],
+    [undefined, '500', undefined], ['0', '500', '0'], ['500', '0', '0'], ['500', undefined, '0'], [undefined, undefined, undefined]
+  ])('is the larger of %s and %s, where no number keeps all', async (own, other, kept) => {
     const { winner, loser } = await pair()
     const keys = ['\0config/p\0a', '\0log/l\0a']
-    for (const key of keys) {
-      if (own !== undefined) await winner.run(kvPut(key, own))
-      await loser.run(kvPut(key, other))
+    for (const [group, number] of [[winner, own], [loser, other]] as const) {
+      for (const key of ['\0config/p\0h1', '\0config/p\0h2', '\0config/p\0h3', '\0log/l\0n']) await group.run(kvPut(key, ''))
+      if (number !== undefined) for (const key of keys) await group.run(kvPut(key, number))
     }
     await importState(winner.ports(loser), () => { throw new Error('this is no conflict') })
     expect(await Promise.all(keys.map(async key => await winner.get(key)))).toEqual([kept, kept])
+  })
+
+  it('comes with a log that this group lacks', async () => {
+    const { winner, loser } = await pair()
+    await loser.run(kvPut('\0log/l\0a', '500'))
+    await importState(winner.ports(loser), 'keep-both')
+    expect(await winner.get('\0log/l\0a')).toBe('500')
   })
 })
