@@ -66,8 +66,17 @@ export class Cron implements CronApi {
         if (!(error instanceof NotFoundError)) throw error
         // The job was removed in between. The second time, its rows are there but make no sense.
         if (tries === 2) throw new ConflictError(`There is a job "${name}" that cannot be read: remove it first`)
+        await this.#restoreProgress(name, signal)
       }
     }
+  }
+
+  /** A merge by a version up to 0.7.0 has left jobs without their progress. Their past ticks may have had a run, so they count from now. */
+  async #restoreProgress (name: string, signal: AbortSignal | undefined): Promise<void> {
+    await this.context.kv.txn({
+      compare: [{ key: jobKey(name), exists: true }, { key: progressKey(name), exists: false }],
+      then: [{ type: 'set', key: progressKey(name), value: encodeRecord({ ...BEGINNING, restart: 'pause' }) }]
+    }, { signal })
   }
 
   /** Returns undefined if there is a job of that name. */
