@@ -29,7 +29,7 @@ export type {
   QueueState, RetryOptions
 } from './recipes/queue/queue.js'
 export type {
-  AckOptions, FinishedItems, GetItemOptions, ItemName, KeepSetting, ListFinishedOptions, QueueItemStatus
+  AckOptions, ChangeItemOptions, FinishedItems, GetItemOptions, ItemName, KeepSetting, ListFinishedOptions, QueueItemStatus
 } from './recipes/queue/queue.js'
 export type { DropReason } from './machine/kv/commands/kv-types.js'
 export type { QueueOperation } from './recipes/key-value.js'

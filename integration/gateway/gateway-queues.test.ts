@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { u64 } from '../../src/base/codec.js'
 import { BODY_SHAPE } from '../../src/gateway/body.js'
 import { serveHttp } from '../../src/gateway/index.js'
+import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Cluster } from '../../src/index.js'
@@ -158,6 +160,19 @@ describe('a queue over HTTP', () => {
     expect(await statusOf('txn', { then: [{ type: 'set', key: 'sent', value: 'once' }, ack] })).toBe(200)
     expect(await statusOf('txn', { then: [{ type: 'set', key: 'sent', value: 'twice' }, ack] })).toBe(409)
     expect(await cluster.getText('sent')).toBe('once')
+  })
+
+  it('changes an item by a sequence from before a merge only if that is listed', async () => {
+    await cluster.queue('merged').configure({ keep: { count: 1 } })
+    await post('queues/merged', 'done')
+    for (const item of await cluster.queue('merged').pop()) await item.ack()
+    await post('queues/merged?delay=1h', 'later')
+    await cluster.set(queueKeys('merged').ambiguous, u64(3))
+    for (const path of ['queues/merged/promote', 'queues/merged/remove']) {
+      expect([await statusOf(path, { item: 2 }), await statusOf(path, { item: 2, listed: true })]).toEqual([404, 204])
+    }
+    const erase = async (query: string): Promise<number> => await http.status(`/v1/queues/merged/done/1${query}`, { method: 'DELETE' })
+    expect([await erase(''), await erase('?listed=true')]).toEqual([404, 204])
   })
 
   // Last, because new queues no longer begin at 1 afterwards.

@@ -79,6 +79,8 @@ export const REWORDINGS: readonly Rewording[] = [
   [/start this node with the option "machine"/g, 'run this node in the program that has that state machine'],
   [/pass ifExists, update it, or remove it first/g, 'change it with "raftmesh cron update", or remove it first', 'change or remove it'],
   [/run it once with whilePaused/g, 'run it once with --while-paused', 'run it once with whilePaused=true'],
+  [/confirm its sequence with listed/g, 'confirm its sequence with --listed',
+    'confirm its sequence with listed=true (for POST, in the body)'],
   [/confirm that with missingStayOff/g, 'confirm that with --missing-stay-off', 'confirm that with "missingStayOff": true'],
   [/, and set timeZone to /g, ', and set --time-zone to ', ', and set "timeZone" to '],
   [/restore it with replace/g, 'restore it with --replace'],

@@ -154,10 +154,12 @@ export const limitQueue: RecipeHandler = async (client, { positionals: [, name =
   return 0
 }
 
+const LISTED = { listed: { type: 'boolean', help: 'the number is from a current list; needed for one from before a merge' } } as const
+
 export const removeItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const item = namedItem(parsed)
   const [queue, isDone] = [client.queue(name), parsed.flag('done')]
-  const removed = await (isDone ? queue.finished : queue).remove(item, { signal })
+  const removed = await (isDone ? queue.finished : queue).remove(item, { listed: parsed.flag('listed'), signal })
   if (json) output.out(toJson({ removed: Number(removed) }))
   else if (removed) output.out(`item ${nameText(item)} removed`)
   else output.err(`queue ${name} has no ${isDone ? 'finished' : 'waiting'} item ${nameText(item)}`)
@@ -170,7 +172,8 @@ export const promoteItems: RecipeHandler = async (client, { positionals: [, name
     throw new UsageError(`${parsed.command} needs one of --id, --item, --pending-id and --all`, parsed.command)
   }
   const [queue, item] = [client.queue(name), isAll ? undefined : namedItem(parsed)]
-  const promoted = item === undefined ? await queue.promoteAll({ signal }) : Number(await queue.promote(item, { signal }))
+  const listed = parsed.flag('listed')
+  const promoted = item === undefined ? await queue.promoteAll({ signal }) : Number(await queue.promote(item, { listed, signal }))
   if (json) output.out(toJson({ promoted }))
   else if (item === undefined || promoted > 0) output.out(`promoted ${itemsText(promoted)}`)
   else output.err(`queue ${name} has no item ${nameText(item)} that waits for a time: "raftmesh queue get" shows its state`)
@@ -395,13 +398,13 @@ export const queueCommands = {
   'queue remove': {
     positionals: ['NS', 'NAME'],
     summary: 'remove an item that is ready or delayed (exit code 1 if there is none)',
-    options: { ...ITEM_FLAGS, done: { type: 'boolean', help: 'remove a finished item with its result instead' }, ...reach },
+    options: { ...ITEM_FLAGS, ...LISTED, done: { type: 'boolean', help: 'remove a finished item with its result instead' }, ...reach },
     run: withClient(removeItem)
   },
   'queue promote': {
     positionals: ['NS', 'NAME'],
     summary: 'end the delay of an item, or of all; items with a key keep their order (exit code 1 if the item has no delay)',
-    options: { ...ITEM_FLAGS, all: { type: 'boolean', help: 'or all delayed items' }, ...reach },
+    options: { ...ITEM_FLAGS, ...LISTED, all: { type: 'boolean', help: 'or all delayed items' }, ...reach },
     run: withClient(promoteItems)
   },
   'queue purge': {

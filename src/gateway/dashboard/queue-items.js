@@ -164,12 +164,14 @@ function drawValue (value) {
 
 function drawItemMenu (changeButton, { sequence, state: which, dueIn }) {
   return el('menu', null,
-    dueIn !== undefined && changeButton({ label: 'Promote', path: '/promote', body: { item: sequence }, done: () => `Promoted item ${sequence}` }),
+    dueIn !== undefined && changeButton({ label: 'Promote', path: '/promote', body: { item: sequence, listed: true }, done: () => `Promoted item ${sequence}` }),
     which === 'dead' && changeButton({ label: 'Retry', path: `/dead/${sequence}/retry`, done: () => `Returned item ${sequence}` }),
     changeButton({
       label: 'Delete', kind: 'danger', done: () => `Deleted item ${sequence}`,
       ask: [`Delete item ${sequence}?`, which === 'done' ? 'Its value and its result are lost.' : 'Its value is lost.', 'Delete'],
-      ...(which === 'dead' || which === 'done' ? { method: 'DELETE', path: `/${which}/${sequence}` } : { path: '/remove', body: { item: sequence } })
+      ...(which === 'dead' || which === 'done'
+        ? { method: 'DELETE', path: `/${which}/${sequence}`, listed: which === 'done' || undefined }
+        : { path: '/remove', body: { item: sequence, listed: true } })
     }))
 }
 

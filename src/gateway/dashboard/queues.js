@@ -40,8 +40,8 @@ const show = (app, open) => act(async () => {
 })
 
 /** Returns a button that changes a queue. `ask`: the texts of a question before that. `done` returns the message for the response. */
-function changeButton (app, name, { label, kind = '', method = 'POST', path, body, ask, done }) {
-  const query = { ns: state.ns }
+function changeButton (app, name, { label, kind = '', method = 'POST', path, listed, body, ask, done }) {
+  const query = { ns: state.ns, listed }
   return el('button', {
     type: 'button', class: `small ${kind}`,
     onclick: act(async () => {

@@ -79,6 +79,7 @@ const details = item.extend({
 const keep = z.object({ count: z.int().optional(), age: z.int().optional().describe('In ms') })
 const itemName = z.union([z.string(), z.int().min(0), z.strictObject({ pendingId: z.string() })])
   .describe('Its id as a text, its sequence as a number, or its pending id in an object')
+const LISTED = 'The sequence comes from a current list. One from before a merge of two groups needs this'
 const held = z.strictObject({ token: z.int().min(1), items: z.array(z.int().min(0)).min(1).max(100).describe('Sequences of the items') })
 
 const toIso = (time: number | undefined): string | undefined => time === undefined ? undefined : new Date(time).toISOString()
@@ -402,10 +403,11 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/done/{sequence}',
     tag,
     summary: 'Delete a finished item with its result',
+    query: z.strictObject({ listed: queryFlag.optional().describe(LISTED) }),
     answers: { 204: { description: 'It is deleted' }, 404: { description: 'There is no such finished item' } },
-    handle: async ({ client, params, signal }) => {
+    handle: async ({ client, params, query: { listed }, signal }) => {
       const sequence = params.number('sequence')
-      if (await client.queue(params.text('name')).finished.remove(sequence, { signal })) return noContent()
+      if (await client.queue(params.text('name')).finished.remove(sequence, { listed, signal })) return noContent()
       throw new NotFoundError(`The queue has no finished item ${sequence}`)
     }
   }),
@@ -414,11 +416,11 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/remove',
     tag,
     summary: 'Delete an item that is ready or delayed',
-    body: z.strictObject({ item: itemName }),
+    body: z.strictObject({ item: itemName, listed: z.boolean().optional().describe(LISTED) }),
     answers: { 204: { description: 'It is deleted' }, 404: { description: 'No such item is waiting' } },
     handle: async call => {
-      const { body: { item }, signal } = call
-      if (await queueToChange(call).remove(item, { signal })) return noContent()
+      const { body: { item, listed }, signal } = call
+      if (await queueToChange(call).remove(item, { listed, signal })) return noContent()
       throw new NotFoundError(`No item ${describeItem(item)} is waiting in the queue`)
     }
   }),
@@ -427,11 +429,11 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/promote',
     tag,
     summary: 'End the delay of an item. It still waits for earlier items with its key',
-    body: z.strictObject({ item: itemName }),
+    body: z.strictObject({ item: itemName, listed: z.boolean().optional().describe(LISTED) }),
     answers: { 204: { description: 'Its delay is over' }, 404: { description: 'No such item waits for a time' } },
     handle: async call => {
-      const { body: { item }, signal } = call
-      if (await queueToChange(call).promote(item, { signal })) return noContent()
+      const { body: { item, listed }, signal } = call
+      if (await queueToChange(call).promote(item, { listed, signal })) return noContent()
       throw new NotFoundError(`No item ${describeItem(item)} waits for a time in the queue`)
     }
   }),

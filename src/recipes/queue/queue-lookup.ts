@@ -1,4 +1,4 @@
-import { checkOptions, checkWait } from '../../base/arguments.js'
+import { checkBoolean, checkOptions, checkWait } from '../../base/arguments.js'
 import { equalBytes } from '../../base/bytes.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { NoResultError } from '../../errors.js'
@@ -13,7 +13,7 @@ import type { DropReason } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys, StoredItem } from '../../machine/kv/rules/queue-rows.js'
 import type { QueueItemStatus } from './queue-listing.js'
 import type { ItemName } from './queue-operations.js'
-import type { Row } from '../key-value.js'
+import type { Row, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
@@ -21,6 +21,14 @@ import type { Duration } from '../../base/values.js'
 export interface GetItemOptions extends AbortOptions {
   /** Maximum time in ms to wait until the item is done, dead or gone. Default 0; Infinity waits without a limit. */
   wait?: Duration | undefined
+}
+
+export interface ChangeItemOptions extends WriteOptions {
+  /**
+   * Confirms that the sequence comes from a current list of the queue. Without it, a sequence from before a merge of two groups throws
+   * NoResultError, because it may name another item now. Default false.
+   */
+  listed?: boolean | undefined
 }
 
 /** The states in the order of an item's life. Reads in this order miss an item only if it moves back meanwhile. */
@@ -143,10 +151,27 @@ export class Lookup {
       return now === undefined || now.sequence === sequence ? undefined : await this.#locate(now.sequence, signal)
     }
     // Read last, because this node may move to the other group between two reads.
+    await this.#checkUnambiguous({ sequence, merge }, 'find it in the lists of the queue', signal)
+    return found
+  }
+
+  /**
+   * Returns the sequence of an item that is to be changed.
+   *
+   * @throws NoResultError if both groups may have had an item with the sequence
+   */
+  async toChange (given: number, { listed, signal }: ChangeItemOptions): Promise<number> {
+    const sequence = checkSequence(given)
+    if (checkBoolean(listed, false, 'listed')) return sequence
+    await this.#checkUnambiguous({ sequence, merge: 0 }, 'find it in the lists of the queue, and confirm its sequence with listed', signal)
+    return sequence
+  }
+
+  async #checkUnambiguous ({ sequence, merge }: Omit<Target, 'name'>, advice: string, signal: AbortSignal | undefined): Promise<void> {
     const { row } = await this.context.kv.read(this.keys.ambiguous, { signal })
-    if (row === undefined || row.modRevision === merge || sequence >= (decodeSequence(row.value) ?? 0)) return found
+    if (row === undefined || row.modRevision === merge || sequence >= (decodeSequence(row.value) ?? 0)) return
     throw new NoResultError(`Sequence ${sequence} of queue ${this.queue} is ambiguous, because two groups have merged and each has ` +
-      'numbered its own items: name the item by its id, or find it in the lists of the queue', 'ambiguous')
+      `numbered its own items: name the item by its id, or ${advice}`, 'ambiguous')
   }
 
   /**

@@ -36,7 +36,7 @@ import type { KeepSetting, QueueKeys, QueueSettings } from '../../machine/kv/rul
 import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { ListFinishedOptions } from './queue-finished-listing.js'
-import type { GetItemOptions } from './queue-lookup.js'
+import type { ChangeItemOptions, GetItemOptions } from './queue-lookup.js'
 import type { AckOptions, QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
 import type { PeekOptions, QueueEntryDetails, QueueItemStatus, QueueState } from './queue-listing.js'
 import type { ItemName } from './queue-operations.js'
@@ -48,7 +48,8 @@ import type { Duration } from '../../base/values.js'
 export { FinalError } from './queue-failures.js'
 export type {
   ConsumeOptions, FailOptions, ItemOptions, PeekOptions, PopOptions, QueueEntry, QueueEntryDetails, QueueFailure, QueueItem, QueueState,
-  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus, QueueSettings, ItemName, ListFinishedOptions
+  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus, QueueSettings, ItemName, ListFinishedOptions,
+  ChangeItemOptions
 }
 
 export interface PushOptions extends ItemOptions, WriteOptions {}
@@ -115,7 +116,7 @@ export interface FinishedItems {
   /** Deletes the items that have finished before the call, and resolves with their number. */
   purge: (options?: WriteOptions) => Promise<number>
   /** Deletes one finished item with its result, by its id or its sequence. The id stays known. Resolves with false if there is none. */
-  remove: (item: ItemName, options?: WriteOptions) => Promise<boolean>
+  remove: (item: ItemName, options?: ChangeItemOptions) => Promise<boolean>
 }
 
 /**
@@ -419,9 +420,9 @@ export class Queue {
    * Removes a ready or delayed item by its sequence, its id or its pending id. Its id can then be pushed again. Resolves with false if no
    * such item waits. For an id that is unknown or forgotten (see the setting `dedupe`), all waiting items are read.
    */
-  async remove (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
-    checkOptions(options, WRITE, 'the options of remove')
-    const sequence = typeof item === 'number' ? checkSequence(item) : await this.#sequenceOfName(item, options.signal)
+  async remove (item: ItemName, options: ChangeItemOptions = {}): Promise<boolean> {
+    checkOptions(options, ['listed', ...WRITE], 'the options of remove')
+    const sequence = await this.#sequenceOf(item, options)
     if (sequence === undefined) return false
     return (await this.#run('counted', { type: 'queue-remove', queue: this.name, items: [sequence] }, options)).count > 0
   }
@@ -432,9 +433,9 @@ export class Queue {
    *
    * @throws MembershipError while a member is older than 0.4.0
    */
-  async promote (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
-    checkOptions(options, WRITE, 'the options of promote')
-    const from = typeof item === 'number' ? checkSequence(item) : await this.#sequenceOfName(item, options.signal)
+  async promote (item: ItemName, options: ChangeItemOptions = {}): Promise<boolean> {
+    checkOptions(options, ['listed', ...WRITE], 'the options of promote')
+    const from = await this.#sequenceOf(item, options)
     if (from === undefined || from === Number.MAX_SAFE_INTEGER) return false
     return (await this.#run('purged', { type: 'queue-promote', queue: this.name, from, to: from + 1 }, options)).count > 0
   }
@@ -508,9 +509,10 @@ export class Queue {
     })
   }
 
-  async #erase (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
-    checkOptions(options, WRITE, 'the options of remove')
-    const sequence = (await this.#lookup.resolve(item, options.signal))?.sequence
+  async #erase (item: ItemName, options: ChangeItemOptions = {}): Promise<boolean> {
+    checkOptions(options, ['listed', ...WRITE], 'the options of remove')
+    const [lookup, { signal }] = [this.#lookup, options]
+    const sequence = typeof item === 'number' ? await lookup.toChange(item, options) : (await lookup.resolve(item, signal))?.sequence
     return sequence !== undefined && (await this.#run('counted', { type: 'queue-erase', queue: this.name, sequence }, options)).count > 0
   }
 
@@ -526,7 +528,9 @@ export class Queue {
       'lower its setting keep, or delete them with finished.purge() or "raftmesh queue purge --state done"', { cause: error })
   }
 
-  async #sequenceOfName (name: Exclude<ItemName, number>, signal: AbortSignal | undefined): Promise<number | undefined> {
+  async #sequenceOf (name: ItemName, options: ChangeItemOptions): Promise<number | undefined> {
+    if (typeof name === 'number') return await this.#lookup.toChange(name, options)
+    const { signal } = options
     const known = await this.#context.kv.get(keyOfName(this.#keys, name), { signal })
     if (known !== undefined) return decodeSequence(known)
     return typeof name === 'string' ? await searchId(this.#context, this.#keys, name, signal) : undefined

@@ -105,6 +105,19 @@ describe('after a merge', () => {
     expect(await world.run(Promise.all([q.result('a'), q.result(sequence)]))).toEqual([bytes('result 1'), bytes('result 3')])
   })
 
+  it('such a sequence changes an item only if it is confirmed as listed', async () => {
+    await world.run(q.push('done'))
+    await finishAll()
+    await world.run(q.push('delayed', { delay: 60_000 }))
+    merge()
+    const changes = [[q.finished.remove, 1], [q.promote.bind(q), 2], [q.remove.bind(q), 2]] as const
+    for (const [change, sequence] of changes) {
+      await expect(world.run(change(sequence))).rejects.toMatchObject({ name: 'NoResultError', reason: 'ambiguous' })
+      expect(await world.run(change(sequence, { listed: true }))).toBe(true)
+    }
+    expect(await world.run(q.remove((await world.run(q.push('later'))).sequence))).toBe(true)
+  })
+
   it('a call that waits for an id follows its item to the new sequence', async () => {
     await world.run(q.push('mine', { id: 'mine' }))
     const result = q.result('mine')

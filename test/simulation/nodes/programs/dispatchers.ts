@@ -270,7 +270,7 @@ export class Dispatchers extends Program {
     else if (dice < 0.55) {
       for (const { sequence } of await queue.list('delayed', { limit: 1 })) {
         ledger.promoted.add(sequence)
-        await queue.promote(sequence)
+        await queue.promote(sequence, { listed: true })
       }
     } else if (dice < 0.7) await queue.remove(`j${random.int(0, this.values)}`)
     else if (dice < 0.75) await queue.purge({ states: [random.pick(['ready', 'delayed', 'taken', 'dead'] as const)] })
