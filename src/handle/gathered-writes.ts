@@ -4,6 +4,7 @@ import { unshared } from '../base/bytes.js'
 import { copyCommands } from '../wire/command/single-use.js'
 import { Gatherer } from '../base/async/gatherer.js'
 import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../machine/kv/commands/bundle.js'
+import { checkApplied } from '../machine/machine-bytes.js'
 import { givenUpError, resultsIn, unreadableResult } from '../protocol/kv-results.js'
 import { withRefused } from '../protocol/refused-items.js'
 import { PendingCommand } from '../protocol/pending-write.js'
@@ -39,7 +40,10 @@ const PLAIN: ProposeOptions = {}
 const WINDOW: WindowLimits = { least: 512, first: 4_096, most: 49_152, delayMs: 200 }
 
 /** A program does not see whether its command was repeated. */
-const forProgram = (done: Proposed): Proposed => done.isRecorded === true ? { index: done.index, result: done.result, refused: [] } : done
+function forProgram (done: Proposed): Proposed {
+  checkApplied(done.result)
+  return done.isRecorded === true ? { index: done.index, result: done.result, refused: [] } : done
+}
 
 /**
  * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.

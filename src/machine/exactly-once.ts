@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
 import { InvalidArgumentError } from '../errors.js'
 import { copyOf } from '../base/bytes.js'
+import { isBytes } from '../base/realms.js'
 import { CodecError, Reader, Writer } from '../base/codec.js'
+import { countsAsBytes, NOT_BYTES } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
 import { StreamReader } from './stream-reader.js'
 import type { Command, SnapshotContext, StateMachine } from './types.js'
@@ -95,6 +97,19 @@ export function decodeOnceAnswer (bytes: Uint8Array): OnceAnswer | undefined {
 
 interface Session { readonly secret: Uint8Array, floor: number, bytes: number, readonly answers: Map<number, Uint8Array> }
 
+/** The kept results whose content is lost. Callers get `LOST` for them. */
+const lost = new WeakSet<Uint8Array>()
+const LOST = new Writer().u8(DONE).raw(NOT_BYTES).finish()
+
+function toAnswer (result: Uint8Array): Uint8Array {
+  if (countsAsBytes(result)) return new Writer().u8(DONE).raw(isBytes(result) ? result : copyOf(result)).finish()
+  // Older versions keep bytes for these values, and members compare the digests of what they keep.
+  if (typeof result !== 'number' && result.length === undefined) return LOST
+  const answer = new Writer().u8(DONE).raw(result).finish()
+  lost.add(answer)
+  return answer
+}
+
 /** Maximum bytes of a session's results. Beyond it, only the session's oldest unconfirmed command is run. */
 const MAX_ANSWER_BYTES = 1 << 20
 
@@ -166,7 +181,7 @@ export class ExactlyOnce implements StateMachine {
     for (const command of commands) {
       const result = await this.#applyCommand(command)
       if (result[0] === MALFORMED) this[ON_SKIPPED]?.()
-      results.push(copyOf(result))
+      results.push(copyOf(lost.has(result) ? LOST : result))
     }
     return results
   }
@@ -246,7 +261,7 @@ export class ExactlyOnce implements StateMachine {
     }
     const [result] = await this.#machine.apply([{ ...command, data }])
     this[ON_RESULT]?.(result)
-    const answer = new Writer().u8(DONE).raw(result).finish()
+    const answer = toAnswer(result)
     session.answers.set(sequence, answer)
     session.bytes += answer.length
     return answer

@@ -9,7 +9,7 @@ import { ClosedError, messageOf, programCause, RaftMeshError } from '../errors.j
 import { ON_RESULT } from './exactly-once.js'
 import { ApplyError } from './apply-error.js'
 import { CallLimit } from './call-limit.js'
-import { countsAsBytes, typeOf } from './machine-bytes.js'
+import { countsAsBytes, NOT_BYTES, typeOf } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
 import { WrongMachineError } from './wrong-machine.js'
 import type { MachineCalls } from './machine-calls.js'
@@ -219,11 +219,14 @@ export class MachineAdapter implements HostedMachine {
     if (this.init.keepsOpen !== true) await this.#machine.close?.()
   }
 
-  /** The conversion itself must stay, because members of different versions must have equal results. */
-  #checkResult (result: unknown): void {
-    if (this.#hasWarnedOfResult || countsAsBytes(result)) return
+  /** Returns the result, or `NOT_BYTES`. It does not throw, because a stored log must replay. */
+  #checkResult (result: unknown): Uint8Array {
+    if (countsAsBytes(result)) return result as Uint8Array
+    if (!this.#hasWarnedOfResult) {
+      this.init.warn?.(`has returned a result of the type ${typeOf(result)} from apply(), so its caller gets an error: return a Uint8Array`)
+    }
     this.#hasWarnedOfResult = true
-    this.init.warn?.(`has returned a result of the type ${typeOf(result)} from apply(). Callers lose its content: return a Uint8Array`)
+    return NOT_BYTES
   }
 
   #finish (entries: readonly Entry[], commands: readonly Command[], answers: readonly Uint8Array[]): Uint8Array[] {
@@ -231,9 +234,8 @@ export class MachineAdapter implements HostedMachine {
       throw new ApplyError(commands[0].index, commands[commands.length - 1].index, new Error(
         `The state machine returned ${answers?.length ?? 0} results for ${commands.length} commands: return one for each, in order`))
     }
-    for (let i = 0; i < answers.length; i++) this.#checkResult(answers[i])
     let next = 0
-    const results = entries.map(({ kind }) => kind === 'command' ? copyOf(answers[next++]) : EMPTY)
+    const results = entries.map(({ kind }) => kind === 'command' ? copyOf(this.#checkResult(answers[next++])) : EMPTY)
     this.#expected = commands.at(-1)?.index ?? this.#expected
     this.#changed = commands.at(-1)?.index ?? this.#changed
     this.#applied = entries.at(-1)?.index ?? this.#applied

@@ -1,5 +1,16 @@
 import { types } from 'node:util'
-import { copyOf, utf8Bytes } from '../base/bytes.js'
+import { copyOf, equalBytes, utf8Bytes } from '../base/bytes.js'
+import { UnknownOutcomeError } from '../errors.js'
+
+/** Replaces a result that would lose its content. It reaches the caller like any result, so this text never changes. */
+export const NOT_BYTES = utf8Bytes('\0raftmesh: the result of apply() was no Uint8Array\0')
+
+/** @throws UnknownOutcomeError if the result is {@link NOT_BYTES}. Another class would tell the caller that nothing was applied */
+export function checkApplied (result: Uint8Array): void {
+  if (!equalBytes(result, NOT_BYTES)) return
+  throw new UnknownOutcomeError('The command was applied, but its result is lost, because apply() of the state machine has returned no ' +
+    'Uint8Array for it. Do not send it again: make apply() return bytes, as in Buffer.from(JSON.stringify(result))')
+}
 
 /** Returns whether `new Uint8Array(value)` keeps the content of a value from a program's state machine. */
 export function countsAsBytes (value: unknown): boolean {

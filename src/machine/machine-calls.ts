@@ -1,5 +1,5 @@
 import { isPromise } from '../base/realms.js'
-import { ClosedError, messageOf, thrownByProgram } from '../errors.js'
+import { ClosedError, InvalidArgumentError, messageOf, thrownByProgram } from '../errors.js'
 import { ApplyError } from './apply-error.js'
 import { unwrap } from './exactly-once.js'
 import type { Command, StateMachine } from './types.js'
@@ -78,11 +78,13 @@ export class MachineCalls {
 
   /** Call it before a replay from the first command. A machine from an earlier `join` would apply the log a second time. */
   async beginEmpty (): Promise<void> {
-    if (!used.delete(unwrap(this.own))) return
-    if (typeof this.own.reset === 'function') return await this.reset()
-    // No error, because the program may have cleared it, or its commands may be safe to repeat.
-    this.warn('was used by an earlier join, and gets all commands again. If it has kept its state, this member is now wrong: ' +
-      'join with a new machine, or give it reset()')
+    if (!used.has(unwrap(this.own))) return
+    if (typeof this.own.reset !== 'function') {
+      throw new InvalidArgumentError('This state machine was used by an earlier join, and would apply all commands a second time. ' +
+        'Nothing is lost: join with a new machine, or give it a method reset() that clears its state')
+    }
+    await this.reset()
+    used.delete(unwrap(this.own))
   }
 
   /** Call it when the member begins to stop. From then on, a call rejects if it takes too long, or is known to hang. */

@@ -6,6 +6,7 @@ import { BusyError, InvalidArgumentError, messageOf, SessionExpiredError, Unknow
 import { checkOptions, checkWait } from '../base/arguments.js'
 import { equalBytes } from '../base/bytes.js'
 import { decodeOnceAnswer, encodeOnce, encodeOpen, encodeOpened, SECRET_BYTES } from '../machine/exactly-once.js'
+import { checkApplied } from '../machine/machine-bytes.js'
 import { isTransient } from '../base/failures.js'
 import type { Failures } from '../base/async/backoff.js'
 import type { Clock } from '../base/async/clock.js'
@@ -64,7 +65,9 @@ export class CommandSession {
     const sequence = this.#next++
     this.#underWay.add(sequence)
     try {
-      return await this.#untilAnswered(sequence, own, this.#clock.now() + timeout, sending)
+      const result = await this.#untilAnswered(sequence, own, this.#clock.now() + timeout, sending)
+      checkApplied(result)
+      return result
     } finally {
       // This also applies to commands that were given up. The next command acknowledges them, and then the group refuses delayed copies.
       this.#underWay.delete(sequence)

@@ -120,15 +120,17 @@ describe.each(['plain', 'wrapped'])('a %s machine', kind => {
     expect((await Promise.all([adapter.digest(), clock.advance(40_000)]))[0]).toHaveLength(64)
   })
 
-  it.each([true, false])('is reset or warned of if a second join replays its log (reset: %s)', async hasReset => {
+  it.each([true, false])('is reset or refused if a second join replays its log (reset: %s)', async hasReset => {
     const [reset, warn] = [vi.fn(), vi.fn()]
     const own = { apply: () => [new Uint8Array(0)], reset: hasReset ? reset : undefined } as unknown as StateMachine
-    for (const earlierJoins of [0, 1]) {
+    for (const earlierJoins of [0, 1, 2]) {
       const machine = kind === 'plain' ? own : new ExactlyOnce(own)
       const adapter = new MachineAdapter(machine, { calls: new MachineCalls(machine, new ManualClock(), warn) })
-      await adapter.open()
-      expect([reset.mock.calls.length, warn.mock.calls.length]).toEqual(hasReset ? [earlierJoins, 0] : [0, earlierJoins])
-      await adapter.apply([entry(1, encodeOpen(secret))])
+      if (hasReset || earlierJoins === 0) {
+        await adapter.open()
+        await adapter.apply([entry(1, encodeOpen(secret))])
+      } else await expect(adapter.open()).rejects.toThrow('join with a new machine')
+      expect([reset.mock.calls.length, warn.mock.calls.length]).toEqual([hasReset ? earlierJoins : 0, 0])
       await adapter.close()
     }
   })
