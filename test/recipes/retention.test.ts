@@ -41,8 +41,8 @@ describe('the history of a configuration', () => {
     expect(warnings).toEqual([])
   })
 
-  it('has the default if less is stored, or nothing', async () => {
-    expect([await write(110), await write(1, 5), await write(110)]).toEqual([100, 5, 100])
+  it('is whole if no number is stored, and has at least 100 versions for a handle without the option', async () => {
+    expect([await write(110), await write(1, 5), await write(110)]).toEqual([110, 5, 100])
     expect(warnings).toEqual([expect.stringContaining('had a larger history, and this handle has lowered it to 5')])
   })
 
@@ -66,11 +66,10 @@ describe('the history of a configuration', () => {
     expect(warnings).toEqual([expect.stringContaining('had history: 200, and this handle has lowered it to 110')])
   })
 
-  it('is kept if an older version has written more than the default', async () => {
-    await write(101, 200)
-    await world.run(client.delete(configKeys(name).retention))
-    expect([await write(2), await write(1, 103), await write(1)]).toEqual([103, 103, 103])
-    expect(warnings).toEqual([expect.stringContaining('its history is not stored')])
+  it('is whole after a merge has removed its number', async () => {
+    await write(101, 100)
+    await world.run(client.set(configKeys(name).retention, '0'))
+    expect([await write(2), warnings]).toEqual([102, []])
   })
 })
 
