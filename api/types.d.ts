@@ -41,6 +41,11 @@ declare module 'raftmesh' {
   export interface ApplyOptions extends AbortOptions {
     needsVersion?: number | undefined;
   }
+  export type AsJson<T> = T extends {
+    toJSON: () => infer Json;
+  } ? Json : T extends (...args: never) => unknown ? T : T extends object ? {
+    [K in keyof T]: AsJson<T[K]>;
+  } : T;
   export interface AtRest {
     readonly key?: string | undefined;
     readonly needs: readonly string[];
@@ -174,6 +179,9 @@ declare module 'raftmesh' {
     readonly done: number;
     readonly total?: number | undefined;
     readonly lacksRoom?: boolean | undefined;
+  }
+  export interface ChangeItemOptions extends WriteOptions {
+    listed?: boolean | undefined;
   }
   export interface ChangeOptions extends AbortOptions {
     expectedIndex?: number | undefined;
@@ -586,6 +594,7 @@ declare module 'raftmesh' {
     version?: number | undefined;
   }
   export interface DeleteRangeOptions extends WriteOptions, KeyRange {
+    all?: boolean | undefined;
     limit?: number | undefined;
   }
   export interface Deleted extends Written {
@@ -695,7 +704,7 @@ declare module 'raftmesh' {
   export interface FinishedItems {
     list: (options?: ListFinishedOptions) => Promise<QueueItemStatus[]>;
     purge: (options?: WriteOptions) => Promise<number>;
-    remove: (item: ItemName, options?: WriteOptions) => Promise<boolean>;
+    remove: (item: ItemName, options?: ChangeItemOptions) => Promise<boolean>;
   }
   export interface FollowOptions extends AbortOptions {
     after?: number | undefined;
@@ -950,7 +959,7 @@ declare module 'raftmesh' {
     pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T, Result>>>;
     consume: (handler: (item: JsonQueueItem<T, Result>) => Result | void | PromiseLike<Result | void>, options?: JsonConsumeOptions<T>) => Promise<void>;
     get: (item: ItemName, options?: GetItemOptions) => Promise<JsonQueueItemStatus<T, Result> | undefined>;
-    result: (item: ItemName, options?: AbortOptions) => Promise<Result>;
+    result: (item: ItemName, options?: AbortOptions) => Promise<AsJson<Result>>;
     readonly taken: Omit<TakenItems, 'ack'> & {
       ack: (token: number, sequences: readonly number[], options?: AckOptions<Result> & WriteOptions) => Promise<number>;
     };
@@ -971,7 +980,7 @@ declare module 'raftmesh' {
     ack(options?: AckOptions<Result>): Promise<void>;
   }
   export interface JsonQueueItemStatus<T, Result = unknown> extends Omit<QueueItemStatus, 'value' | 'result'>, JsonContent<T> {
-    readonly result?: Result | undefined;
+    readonly result?: AsJson<Result> | undefined;
   }
   export interface JsonReadResult<T> extends Omit<ReadResult, 'row'> {
     readonly row: JsonRow<T> | undefined;
@@ -995,8 +1004,15 @@ declare module 'raftmesh' {
       }
     ] | undefined;
   }
-  export type JsonTxnOperation<T, Target = string> = JsonBatchOperation<T> | Exclude<TxnOperation, {
-    type: 'set' | 'delete' | 'append' | 'scan' | 'push' | 'ack';
+  export type JsonTxnOperation<T, Target = string> = {
+    type: 'set';
+    key: Key;
+    value: T;
+    lease?: number | undefined;
+    ttl?: SetOptions['ttl'];
+    keepTtl?: boolean | undefined;
+  } | Exclude<TxnOperation, {
+    type: 'set' | 'append' | 'scan' | 'push' | 'ack';
   }> | {
     type: 'ack';
     item: Extract<TxnOperation, {
@@ -1445,6 +1461,7 @@ declare module 'raftmesh' {
     readonly format?: EntryFormat | undefined;
     readonly encoding?: string | undefined;
     readonly ignoreFields?: readonly string[] | undefined;
+    readonly ttlUnit?: 'ms' | 's' | undefined;
   }
   export interface PeekOptions extends AbortOptions {
     limit?: number | undefined;
@@ -1678,8 +1695,8 @@ declare module 'raftmesh' {
     }>>, options?: WriteOptions): Promise<void>;
     pause(options?: WriteOptions): Promise<void>;
     resume(options?: WriteOptions): Promise<void>;
-    remove(item: ItemName, options?: WriteOptions): Promise<boolean>;
-    promote(item: ItemName, options?: WriteOptions): Promise<boolean>;
+    remove(item: ItemName, options?: ChangeItemOptions): Promise<boolean>;
+    promote(item: ItemName, options?: ChangeItemOptions): Promise<boolean>;
     promoteAll(options?: WriteOptions): Promise<number>;
     purge(options?: PurgeOptions): Promise<number>;
     delete(options?: WriteOptions): Promise<number>;
@@ -2190,7 +2207,16 @@ declare module 'raftmesh' {
     then?: readonly TxnOperation[] | undefined;
     else?: readonly TxnOperation[] | undefined;
   }
-  export type TxnOperation = BatchOperation | QueueOperation | {
+  export type TxnOperation = Exclude<BatchOperation, {
+    type: 'set';
+  }> | QueueOperation | {
+    type: 'set';
+    key: Key;
+    value: Value;
+    lease?: number | undefined;
+    ttl?: Duration | undefined;
+    keepTtl?: boolean | undefined;
+  } | {
     type: 'get';
     key: Key;
   } | {
@@ -2207,6 +2233,7 @@ declare module 'raftmesh' {
     limit?: number | undefined;
   } & KeyRange) | ({
     type: 'deleteRange';
+    all?: boolean | undefined;
     limit?: number | undefined;
   } & KeyRange) | {
     type: 'append';
@@ -2355,8 +2382,9 @@ declare module 'raftmesh/keyv' {
     readonly opts: {
       dialect: string;
     };
-    namespace: string | undefined;
     constructor(handle: KeyValue, options?: RaftmeshStoreOptions);
+    get namespace(): string | undefined;
+    set namespace(namespace: string | undefined);
     get<Value = string>(key: string): Promise<Value | undefined>;
     getMany<Value = string>(keys: readonly string[]): Promise<Array<Value | undefined>>;
     set(key: string, value: string, ttl?: number): Promise<void>;
@@ -2452,6 +2480,7 @@ declare module 'raftmesh/spawn' {
   import { AckOptions } from 'raftmesh';
   import { AdmissionFunction } from 'raftmesh';
   import { ApplyOptions } from 'raftmesh';
+  import { AsJson } from 'raftmesh';
   import { AtRest } from 'raftmesh';
   import { BackupError } from 'raftmesh';
   import { BackupKeep } from 'raftmesh';
@@ -2465,6 +2494,7 @@ declare module 'raftmesh/spawn' {
   import { BootstrapStatus } from 'raftmesh';
   import { BusyError } from 'raftmesh';
   import { CatchUpProgress } from 'raftmesh';
+  import { ChangeItemOptions } from 'raftmesh';
   import { ChangeOptions } from 'raftmesh';
   import { Changes } from 'raftmesh';
   import { Client } from 'raftmesh';
@@ -2781,6 +2811,7 @@ declare module 'raftmesh/spawn' {
   export { AckOptions };
   export { AdmissionFunction };
   export { ApplyOptions };
+  export { AsJson };
   export { AtRest };
   export { BackupError };
   export { BackupKeep };
@@ -2794,6 +2825,7 @@ declare module 'raftmesh/spawn' {
   export { BootstrapStatus };
   export { BusyError };
   export { CatchUpProgress };
+  export { ChangeItemOptions };
   export { ChangeOptions };
   export { Changes };
   export { Client };

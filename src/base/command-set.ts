@@ -27,6 +27,8 @@ import type { Configuration } from '../raft/types.js'
  * 14. Notes of log entries, with the ids of their writes. The version of a program's own state machine in the policy.
  *     Streamed snapshots.
  * 15. The built-in machine as a kind in the policy. The founding time of a group, and its wait for another group of its name.
+ *     The floors of versions and of appended keys, and appended keys that are text. Writes that keep the lease or the expiry of their key.
+ *     Ids that count as long as their item is in the queue.
  */
 export const COMMAND_SET = 15
 
@@ -38,9 +40,8 @@ export const NEEDED_SETS = {
   followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10,
   uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12, uniformJoins: 12, sharedTicks: 12,
   deadRules: 12, promotions: 12, pausedRuns: 12, delayedReleases: 13, fingerprints: 13, briefJoins: 13, absorbedChecks: 13,
-  keptExpiries: 15,
-  lastingIds: 15,
-  writeIds: 14, machineVersions: 14, streamedSnapshots: 14, builtInKind: 15, waitingGroups: 15
+  writeIds: 14, machineVersions: 14, streamedSnapshots: 14, builtInKind: 15, waitingGroups: 15,
+  keptExpiries: 15, lastingIds: 15
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

@@ -67,10 +67,9 @@ describe('the history of a configuration', () => {
     expect(warnings).toEqual([expect.stringContaining('had history: 200, and this handle has lowered it to 110')])
   })
 
-  it('is whole after a merge has removed its number', async () => {
+  it('is whole after Infinity has removed its number', async () => {
     await write(101, 100)
-    await world.run(client.set(configKeys(name).retention, '0'))
-    expect([await write(2), warnings]).toEqual([102, []])
+    expect([await write(1, Infinity), await write(1), warnings]).toEqual([101, 102, []])
   })
 })
 

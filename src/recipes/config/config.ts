@@ -16,8 +16,8 @@ import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ConfigOptions {
   /**
-   * Number of versions to keep for each key, at most 10,000. A write stores it with the configuration. Default: all versions. If a
-   * number is stored, the default is that number, but at least 100.
+   * Number of versions to keep for each key, at most 10,000, or Infinity for all. A write stores it with the configuration. Default: all
+   * versions. If a number is stored, the default is that number, but at least 100.
    */
   history?: number | undefined
 }
@@ -179,7 +179,7 @@ export class Config {
     checkInteger(version, 1, Number.MAX_SAFE_INTEGER, 'version')
     const { row } = await this.#context.kv.read(this.#keys.version(key, version), options)
     if (row === undefined) {
-      const kept = this.#kept(await this.#storedRetention(options))
+      const kept = this.#retention.kept(await this.#storedRetention(options))
       const trimmed = kept === Infinity ? '' : `, or not any more: only the last ${kept} are kept`
       throw new NotFoundError(`${this.#name(key)} has no version ${version}${trimmed}`)
     }
@@ -222,7 +222,7 @@ export class Config {
         this.#storedRetention({ signal }), ...changes.map(async ({ key }) => await this.#head(key, signal))
       ])
       for (const [i, { check }] of changes.entries()) check(heads[i])
-      const kept = this.#kept(retention)
+      const kept = this.#retention.kept(retention)
       const compare = changes.map(({ key }, i) => ({ key: this.#keys.head(key), version: heads[i].version }))
       const then = changes.flatMap(({ key, stored }, i) => this.#newVersion(key, heads[i].version + 1, stored, kept))
       const value = hasRoom ? this.#retention.toStore(retention) : undefined
@@ -243,11 +243,6 @@ export class Config {
 
   async #storedRetention (options: ReadOptions | undefined): Promise<number | undefined> {
     return decodeRetention((await this.#context.kv.read(this.#keys.retention, options)).row?.value)
-  }
-
-  /** Returns the number of versions that a write keeps. */
-  #kept (stored: number | undefined): number {
-    return (this.#retention.given ?? stored ?? 0) === 0 ? Infinity : this.#retention.kept(stored)
   }
 
   async #head (key: string, signal: AbortSignal | undefined): Promise<Head> {

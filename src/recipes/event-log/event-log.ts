@@ -44,7 +44,7 @@ const LAST = 10
 const TRIM = 1_000
 /** One in this many parts of `retain`: the log is trimmed each time that so many events were appended. */
 const PART = 10
-const RETAIN = { name: 'retain', fallback: 10_000, max: 1_000_000, keepsAll: true }
+const RETAIN = { name: 'retain', fallback: 10_000, max: 1_000_000 }
 
 /** A log that keeps all events has checkpoints too, so that a later `retain` need not wait for new ones. */
 const stepOf = (retain: number): number => Math.max(1, Math.floor((retain === Infinity ? RETAIN.fallback : retain) / PART))

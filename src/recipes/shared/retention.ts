@@ -8,8 +8,6 @@ export interface RetentionOption {
   /** Number of entries that a handle without the option keeps at least. */
   readonly fallback: number
   readonly max: number
-  /** All entries are kept until a number is stored, and the option may be Infinity. */
-  readonly keepsAll?: boolean
 }
 
 /** The last byte of the key of a stored retention. It sorts before the entries, so a merge imports it before them. */
@@ -35,14 +33,13 @@ export class Retention {
   /** @param what - names the data in messages, for example `The log "orders"` */
   constructor (private readonly option: RetentionOption, given: number | undefined, private readonly what: string) {
     this.given = given ?? undefined
-    if (this.given === Infinity && option.keepsAll === true) return
-    if (this.given !== undefined) checkInteger(this.given, 1, option.max, option.name)
+    if (this.given !== undefined && this.given !== Infinity) checkInteger(this.given, 1, option.max, option.name)
   }
 
   /** Returns the number of entries to keep: the handle's option, or else the larger of the stored number and the default. */
   kept (stored: number | undefined): number {
-    const { fallback, max, keepsAll = false } = this.option
-    if (keepsAll && (stored ?? NO_LIMIT) === NO_LIMIT) return this.given ?? Infinity
+    const { fallback, max } = this.option
+    if ((stored ?? NO_LIMIT) === NO_LIMIT) return this.given ?? Infinity
     return this.given ?? Math.min(Math.max(stored ?? 0, fallback), max)
   }
 
@@ -60,13 +57,5 @@ export class Retention {
     const before = wasGiven ? `${name}: ${stored}` : `a larger ${name}`
     warnOnce('RAFTMESH_RETENTION', `${what} had ${before}, and this handle has lowered it to ${given}, so older entries are ` +
       `deleted. If you did not mean that, pass the same ${name} everywhere, or leave it out`)
-  }
-
-  /** Returns the number to keep for data that has no stored number, and more entries than the default allows. */
-  keptIfUnknown (): number {
-    const { option: { name, fallback, max }, what } = this
-    warnOnce('RAFTMESH_RETENTION', `${what} has more than the default of ${fallback} entries, and its ${name} is not stored. So this ` +
-      `handle keeps up to ${max}. To store the number, write once with the option ${name}`)
-    return max
   }
 }
