@@ -28,7 +28,7 @@ import type { Configuration } from '../raft/types.js'
  *     Streamed snapshots.
  * 15. The built-in machine as a kind in the policy. The founding time of a group, and its wait for another group of its name.
  *     The floors of versions and of appended keys, and appended keys that are text. Writes that keep the lease or the expiry of their key.
- *     Ids that count as long as their item is in the queue.
+ *     Ids that count as long as their item is in the queue. Appends with a ttl.
  */
 export const COMMAND_SET = 15
 
@@ -41,7 +41,8 @@ export const NEEDED_SETS = {
   uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12, uniformJoins: 12, sharedTicks: 12,
   deadRules: 12, promotions: 12, pausedRuns: 12, delayedReleases: 13, fingerprints: 13, briefJoins: 13, absorbedChecks: 13,
   writeIds: 14, machineVersions: 14, streamedSnapshots: 14, builtInKind: 15, waitingGroups: 15,
-  keptExpiries: 15, lastingIds: 15
+  keptExpiries: 15, lastingIds: 15,
+  expiringAppends: 15
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

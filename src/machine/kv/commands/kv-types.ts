@@ -57,7 +57,8 @@ export type TxnOp = KvOp | QueueOp
   /** Counts the keys of a range, up to `limit`. It has the same limits as `delete-range`. */
   | { readonly type: 'count', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit?: number }
   /** Puts the value under a new key that begins with `prefix`. See rules/appended-keys.ts. */
-  | { readonly type: 'append', readonly prefix: Uint8Array, readonly value: Uint8Array, readonly lease?: number }
+  /** Only merges set `ttl`. It excludes `lease`. */
+  | { readonly type: 'append', readonly prefix: Uint8Array, readonly value: Uint8Array, readonly lease?: number, readonly ttl?: number }
 
 export type CompareTarget = 'version' | 'create' | 'mod' | 'lease'
 export type CompareRelation = '=' | '!=' | '<' | '>'

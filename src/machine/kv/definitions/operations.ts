@@ -70,14 +70,16 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.deleteRange(op)
   },
   append: {
-    set: 1, needsTime: false, takesSpace: true, attachesLease: true, work: 1,
+    set: ({ ttl }) => ttl === undefined ? 1 : NEEDED_SETS.expiringAppends, work: ({ ttl }) => ttl === undefined ? 1 : ITEM_WORK,
+    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, attachesLease: true,
     uses: (uses, { prefix, value }) => { uses.appendsTo(prefix); uses.value(value) },
-    write: (out, { lease = 0, prefix, value }) => out.byte(7).number(lease).bytes(prefix).bytes(value),
+    write: (out, { lease = 0, prefix, value, ttl }) => out.byte(ttl === undefined ? 7 : 21).number(ttl ?? lease).bytes(prefix).bytes(value),
     read: {
       7: input => {
         const lease = input.number()
         return { type: 'append', prefix: input.key(), value: input.bytes(), ...(lease === 0 ? {} : { lease }) }
-      }
+      },
+      21: input => ({ type: 'append', ttl: readTtl(input), prefix: input.key(), value: input.bytes() })
     },
     result: { write: (out, { key }) => out.byte(4).bytes(key), read: { 4: input => ({ type: 'append', key: input.key() }) } },
     run: (txn, op) => txn.append(op)

@@ -125,8 +125,9 @@ export class TxnRun {
     return typeof rows === 'string' ? rows : { type: 'count', count: rows.length }
   }
 
-  append ({ prefix, value, lease }: OpOf<'append'>): OutcomeOf<'append'> {
+  append ({ prefix, value, lease, ttl }: OpOf<'append'>): OutcomeOf<'append'> {
     const key = takeAppendedKey(this.view, prefix, this.position, this.context)
+    if (ttl !== undefined) return runPut(this.view, { type: 'put', key, value, ttl }, this.context) ?? { type: 'append', key }
     return putKey(this.view, { key, value, lease }, this.context) ?? { type: 'append', key }
   }
 
