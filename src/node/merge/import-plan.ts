@@ -10,7 +10,9 @@ import { decodeTimeline, NO_TIMELINE } from '../../machine/kv/rules/queue-timeli
 import { isProgramKey, isSameValue, QUARANTINE } from '../../recipes/quarantine.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import { decodeRetention, RETENTION_ROW } from '../../recipes/shared/retention.js'
+import { Reappends } from './other-appends.js'
 import { outdatedProgress, withoutWorker } from './other-jobs.js'
+import type { AreTwins } from './other-appends.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
@@ -26,6 +28,7 @@ export interface ImportPart {
    * - Set 4: rows with a ttl, delayed items and the limits of queues.
    * - Set 7: `keep`, and items with a key. Before that set, pending ids are lost.
    * - Set 12: `maxExpiries` and `keepDead`.
+   * - Set 15: rows with a ttl that must be appended anew.
    *
    * From set 6 on, the ids of finished items are imported after the last row.
    */
@@ -38,6 +41,7 @@ export interface ImportPart {
   readonly progress: KvRow | undefined
   /** Names of the queues that are full in this group. Their items go to quarantine. */
   readonly fullQueues: ReadonlySet<string>
+  readonly areTwins: AreTwins
   /** The ms that are left for the rows that have a ttl. */
   readonly ttls?: ReadonlyMap<KvRow, number>
   /** The priorities and delays of the rows that are items of queues. */
@@ -71,10 +75,10 @@ export function quarantineKey (source: string, key: Uint8Array): Uint8Array { re
 /** Key of the row that holds the progress of an import. */
 export function progressKey (source: string): Uint8Array { return ownPrefix('merging', source) }
 
-/** Returns whether the import of a row would drop a value that a program has written. Keys with a lease end in any case. */
-export async function isConflict (row: KvRow, ttl: number | undefined, own: ReadOwn): Promise<boolean> {
+/** Returns whether the import of a row would drop a program's value, or rename its key. Keys with a lease end in any case. */
+export async function isConflict (row: KvRow, ttl: number | undefined, own: ReadOwn, areTwins: AreTwins): Promise<boolean> {
   const here = row.lease === 0 && isProgramKey(row.key) ? await own(row.key) : undefined
-  return here !== undefined && !await standsFor(here, row, ttl, own)
+  return here !== undefined && (areTwins(here, row) || !await standsFor(here, row, ttl, own))
 }
 
 /** Returns whether this group's row makes the other group's needless: it has the same value, and does not end if that one is permanent. */
@@ -127,6 +131,7 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
   const pushes: QueuePush[] = []
   /** The keys of the progress of jobs that this page deletes. */
   const deleted = new Set<string>()
+  const reappends = new Reappends(key, own, part.areTwins)
   then.push(...await liftedRetentions(part, own, compare))
   for (const row of rows) {
     const ttl = part.ttls?.get(row)
@@ -144,6 +149,11 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
       then.push({ type: 'put', key: row.key, value: withoutWorker(row) })
     } else if (kind.type === 'row' || kind.type === 'keep') {
       const here = await own(row.key)
+      const anew = await reappends.plan(here, row, ttl)
+      if (anew.length > 0) {
+        then.push(...ttl === undefined || hasSet(part, NEEDED_SETS.expiringAppends) ? anew : anew.with(0, quarantined(source, row)))
+        continue
+      }
       if (here !== undefined && await standsFor(here, row, ttl, own)) continue
       // A queue that has only seen a progress has this row too, without a setting.
       const isUnset = here === undefined || (kind.type === 'keep' && !isKeeping(here))

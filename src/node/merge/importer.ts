@@ -4,9 +4,11 @@ import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
 import { hasUniqueVersions } from '../../machine/kv/rules/key-floors.js'
 import { isConflict, planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
+import { twinsIn } from './other-appends.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
 import { readItemTies, readItemTimings, usedSequences } from './other-items.js'
+import type { AreTwins } from './other-appends.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
@@ -28,13 +30,14 @@ export interface ImporterPorts {
 /** Maximum number of rows in one command. */
 const MAX_ROWS = 500
 
-/** Returns the first key of a program that has different values in the two groups. */
+/** Returns the first key of a program that has different values in the two groups, or that each has appended. */
 export async function findConflict ({ read, own }: Pick<ImporterPorts, 'own' | 'read'>): Promise<Uint8Array | undefined> {
   const now = await readOtherClock(read)
   for (let after: Uint8Array | undefined; ;) {
     const { rows, more } = await read(after)
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
-    for (const row of rows) if (await isConflict(row, ttls?.get(row), own)) return row.key
+    const areTwins = await twinsIn(rows, own)
+    for (const row of rows) if (await isConflict(row, ttls?.get(row), own, areTwins)) return row.key
     if (!more) return undefined
     after = rows.at(-1)?.key
   }
@@ -65,11 +68,12 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
       const result = await run(propose, planSequences(source, progress, sequences))
       if (!result.ok) throw refused(source, result.reason)
     }
-    if (hasSet(ports, NEEDED_SETS.keyFloors)) await rewriteAmbiguous(ports, rows)
+    const areTwins = await twinsIn(page.rows, own)
+    if (hasSet(ports, NEEDED_SETS.keyFloors)) await rewriteAmbiguous(ports, rows, areTwins)
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)
-    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, commandSet }
+    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, commandSet, areTwins }
     const command = await planImport(part, own, onSplit)
     const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
@@ -89,11 +93,14 @@ export async function jumpVersions ({ propose }: Pick<ImporterPorts, 'propose'>,
 }
 
 /** Gives a key of this group its next version, if the other group has had the present one for a value that may differ. */
-async function rewriteAmbiguous ({ own, propose }: ImporterPorts, rows: readonly KvRow[]): Promise<void> {
+async function rewriteAmbiguous ({ own, propose }: ImporterPorts, rows: readonly KvRow[], areTwins: AreTwins): Promise<void> {
   const commands: Uint8Array[] = []
-  for (const { key, value, version } of rows) {
+  for (const row of rows) {
+    const { key, value, version } = row
     const here = hasUniqueVersions(key) ? await own(key) : undefined
     if (here === undefined || here.version > version || (here.version === version && equalBytes(here.value, value))) continue
+    // Some twins are known only while both are unchanged.
+    if (areTwins(here, row) && !areTwins({ ...here, modRevision: Infinity }, row)) continue
     commands.push(encodeKvCommand({ type: 'rewrite', key }))
   }
   if (commands.length > 0) await propose(commands)

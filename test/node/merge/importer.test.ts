@@ -9,7 +9,7 @@ import { decodeLink } from '../../../src/machine/kv/rules/queue-link-rows.js'
 import { decodeSequence, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
 import { withStamp } from '../../../src/kv-service/leader/clock-keeper.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
-import { importState, raiseRevision } from '../../../src/node/merge/importer.js'
+import { findConflict, importState, raiseRevision } from '../../../src/node/merge/importer.js'
 import { lastWriter, progressKey, quarantineKey, quarantinePrefix } from '../../../src/node/merge/import-plan.js'
 import { queryCodecs } from '../../../src/protocol/query-codec.js'
 import { bytes, random } from '../../storage/support.js'
@@ -508,6 +508,123 @@ describe('the import of items with a key or a pending id', () => {
     for (const table of ['delayed', 'taken'] as const) await winner.run({ type: 'queue-purge', queue: 'q', table, from: 0, to: 100 })
     await winner.run({ type: 'queue-delete', queue: 'q', to: 100 })
     expect((await winner.rows()).rows.filter(row => text(row.key)?.startsWith('\0queue/'))).toEqual([])
+  })
+})
+
+describe('the import of appended keys', () => {
+  const at = (now: number, command: Uint8Array): Uint8Array => withStamp(PendingWrite.of(command), () => ({ now, wall: 0, term: 1 }))
+  const textName = (number: number): Uint8Array => bytes(`orders/${String(number).padStart(16, '0')}-00000`)
+  const binaryName = (number: number): Uint8Array => Buffer.concat([bytes('orders/'), Uint8Array.of(0, 0, 0, 0, 0, 0, 0, number, 0, 0)])
+  const put = (key: Uint8Array, value: string): Extract<KvCommand, { type: 'put' }> => ({ type: 'put', key, value: bytes(value) })
+  const orders = async (group: Group): Promise<string> =>
+    (await group.rows(bytes('orders/'))).rows.map(({ value }) => text(value)).join('')
+  const hasConflict = async (winner: Group, loser: Group): Promise<boolean> => await findConflict(winner.ports(loser)) !== undefined
+
+  async function append (group: Group, values: string): Promise<void> {
+    for (const value of values) {
+      await group.run({ type: 'txn', compare: [], then: [{ type: 'append', prefix: bytes('orders/'), value: bytes(value) }], else: [] })
+    }
+  }
+
+  /** Writes rows as the import of an export does. */
+  async function load (group: Group, values: string, name = textName): Promise<void> {
+    await group.run({ type: 'batch', ops: Array.from(values, (value, i) => put(name(i + 1), value)) })
+  }
+
+  it.each(['aaa', 'xyz', 'stuvwxyz0123456789'])('sees a conflict, and keeps %s in order although parts are repeated', async theirs => {
+    const { winner, loser } = await pair()
+    await append(winner, 'aaa')
+    await append(loser, theirs)
+    expect(await hasConflict(winner, loser)).toBe(true)
+    const { propose } = winner.ports(loser)
+    const ports = winner.ports(loser, {
+      propose: async commands => {
+        await propose([...commands, ...commands])
+        if (decodeKvCommand(commands[0]).type === 'import') throw new RangeError('the answer is lost')
+        return []
+      }
+    })
+    const onSplit = (): never => { throw new Error('onSplit must not decide') }
+    while (await importState(ports, onSplit).then(() => false, (error: unknown) => error instanceof RangeError));
+    await append(winner, '!')
+    expect(await orders(winner)).toBe(`aaa${theirs}!`)
+  })
+
+  it('keeps the names if the groups have used different ones', async () => {
+    const { winner, loser } = await pair()
+    await append(winner, 'a')
+    await loser.run(kvPut('k', 'v'))
+    await append(loser, 'b')
+    expect(await hasConflict(winner, loser)).toBe(false)
+    await importState(winner.ports(loser), 'winner')
+    expect(text(await winner.machine.get(textName(2)))).toBe('b')
+  })
+
+  it('keeps a key that this group appends during the import', async () => {
+    const { winner, loser } = await pair()
+    await append(loser, 'a')
+    const { propose } = winner.ports(loser)
+    await importState(winner.ports(loser, {
+      propose: async commands => {
+        if (winner.index === 0) await append(winner, 'a')
+        return await propose(commands)
+      }
+    }), 'winner')
+    expect(await orders(winner)).toBe('aa')
+  })
+
+  it('keeps a key whose twin came from an earlier merge', async () => {
+    const [{ winner, loser }, third] = [await pair(), await Group.open()]
+    await winner.run(kvPut('k', 'v'))
+    for (const group of [loser, third]) await append(group, 'a')
+    await importState(winner.ports(third, { source: 'cd'.repeat(32) }), 'winner')
+    await importState(winner.ports(loser), 'winner')
+    expect(await orders(winner)).toBe('aa')
+  })
+
+  it.each([textName, binaryName])('does not double the keys of one export, with %o', async name => {
+    const { winner, loser } = await pair()
+    for (const group of [winner, loser]) await load(group, 'abc', name)
+    expect(await hasConflict(winner, loser)).toBe(false)
+    await loser.run(put(name(2), 'B'), 5)
+    await importState(winner.ports(loser), 'last-writer')
+    expect(await orders(winner)).toBe('aBc')
+  })
+
+  it('does not double the keys that this group has from an export of the other one', async () => {
+    const { winner, loser } = await pair()
+    await append(loser, 'abc')
+    await load(winner, 'abc')
+    expect(await hasConflict(winner, loser)).toBe(false)
+  })
+
+  it('keeps what both have appended behind one export', async () => {
+    const { winner, loser } = await pair()
+    for (const [group, values] of [[winner, 'de'], [loser, 'xy']] as const) {
+      await load(group, 'abc')
+      await append(group, values)
+    }
+    await importState(winner.ports(loser), 'winner')
+    expect(await orders(winner)).toBe('abcdexy')
+  })
+
+  it.each([[15, 'aaa', undefined], [14, 'aa', 'a']])('keeps binary names, and a ttl with command set %i', async (commandSet, all, kept) => {
+    const { winner, loser } = await pair()
+    await winner.run(put(binaryName(1), 'a'))
+    await loser.run(at(9_000, encodeKvCommand({ ...put(binaryName(1), 'a'), ttl: 1_000 })))
+    await loser.run(put(binaryName(2), 'a'))
+    expect(await hasConflict(winner, loser)).toBe(true)
+    const { propose } = winner.ports(loser)
+    await importState(winner.ports(loser, {
+      commandSet,
+      propose: async commands => {
+        for (const command of commands) expect(neededSet(decodeKvCommand(command))).toBeLessThanOrEqual(commandSet)
+        return await propose(commands.map(one => at(50, one)))
+      }
+    }), 'winner')
+    expect([await orders(winner), text(await winner.machine.get(quarantineKey(SOURCE, binaryName(1))))]).toEqual([all, kept])
+    await winner.run(at(1_100, encodeKvCommand({ type: 'tick' })))
+    expect(await orders(winner)).toBe('aa')
   })
 })
 

@@ -1,5 +1,5 @@
 import { byteString, concat, utf8Bytes } from '../../../base/bytes.js'
-import { u64 } from '../../../base/codec.js'
+import { Reader, u64 } from '../../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { raiseKeyFloor } from './key-floors.js'
 import type { CommandContext, View } from '../commands/kv-types.js'
@@ -42,10 +42,26 @@ export function takeAppendedKey (view: View, prefix: Uint8Array, position: numbe
   }
 }
 
+/** Splits a key of a program that has the form of an appended one, as text or in bytes. */
+export function parseAppended (key: Uint8Array): { prefix: Uint8Array, number: number, isText: boolean } | undefined {
+  if (key[0] === 0) return undefined
+  const number = textNumber(key)
+  if (number !== undefined) return { prefix: key.subarray(0, -TEXT_BYTES), number, isText: true }
+  const tail = key.subarray(-BINARY_BYTES)
+  // A revision has at most 52 bits.
+  if (tail[0] !== 0 || tail[1] >= 0x10) return undefined
+  return { prefix: key.subarray(0, -BINARY_BYTES), number: new Reader(tail).u64(), isText: false }
+}
+
+function textNumber (key: Uint8Array): number | undefined {
+  if (key.length <= TEXT_BYTES || key[key.length - POSITION_DIGITS - 1] !== DASH) return undefined
+  const text = byteString(key.subarray(-TEXT_BYTES))
+  return TEXT_FORM.test(text) ? Number(text.slice(0, NUMBER_DIGITS)) : undefined
+}
+
 /** Makes later appends sort after a key that a program has put, if it has the form of an appended one. */
 export function noteIfAppended (view: View, key: Uint8Array, context: CommandContext): void {
-  if (key.length <= TEXT_BYTES || key[key.length - POSITION_DIGITS - 1] !== DASH || !hasTextForm(key, context)) return
-  const text = byteString(key.subarray(-TEXT_BYTES))
-  const number = TEXT_FORM.test(text) ? Number(text.slice(0, NUMBER_DIGITS)) : 0
+  const number = textNumber(key)
+  if (number === undefined || !hasTextForm(key, context)) return
   if (number >= context.revision && number <= MAX_NOTED) raiseKeyFloor(view, 'appended', number)
 }
