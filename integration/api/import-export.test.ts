@@ -172,6 +172,6 @@ describe('ttls', () => {
     const ask = handle.ask.bind(handle)
     vi.spyOn(handle, 'ask').mockImplementation(async (query, options) => await ask({ ...query, ttls: undefined } as typeof query, options))
     await expect(ttlsOf('old/')).rejects.toThrow(ProtocolVersionError)
-    expect(await run('export', '-', '--prefix', 'old/')).toEqual({ out: '{"key":"old/a","value":"1"}\n', err: expect.stringContaining('too old to report ttls') })
+    expect(await run('export', '-', '--prefix', 'old/')).toEqual({ out: '{"key":"old/a","value":"1","export":"end"}\n', err: expect.stringContaining('too old to report ttls') })
   })
 })

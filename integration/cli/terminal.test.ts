@@ -27,6 +27,7 @@ beforeAll(async () => {
   const cluster = await node.join(NS, { preset: 'local', bootstrap: { mode: 'force' }, admission: () => true })
   lease = (await cluster.leases.grant({ ttl: 600_000 })).id
   await cluster.set(TEXT, TEXT, { lease })
+  await cluster.set(`${TEXT}4`, TEXT)
   await cluster.queue('mail').push(TEXT, { id: TEXT })
   await cluster.election('chief').campaign(TEXT)
   await cluster.lock(TEXT)

@@ -112,6 +112,8 @@ describe('the retention of an event log', () => {
   it('is removed by Infinity', async () => {
     await append(5, 10)
     await append(1, Infinity)
+    // A process of 0.7.0 takes this for a number of events, and 0 for its default.
+    expect(Number(await world.run(client.getText(eventLogKeys(name).retention)))).toBeGreaterThan(1e12)
     await add(994)
     expect([await grow(12), warnings]).toEqual([13_000, []])
   })

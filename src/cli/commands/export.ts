@@ -1,15 +1,16 @@
 import { ProtocolVersionError } from '../../errors.js'
-import { KvHandle } from '../../handle/handle.js'
-import { MAX_PAGE } from '../../handle/kv-operations.js'
 import { isStandardOutput, writeNewFile } from '../new-file.js'
 import { printPieces, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, Handler } from '../command.js'
+import type { KvHandle as Handle } from '../../handle/handle.js'
 import type { Row } from '../../recipes/key-value.js'
 
 /** Writes keys, values and ttls as the lines of JSON that `import` reads, to a new file or to standard output. */
 export const exportData: Handler = async (client, { positionals: [, path = ''], ...parsed }, { signal, output, json }) => {
+  // Loaded only now, so that the help starts quickly.
+  const [{ KvHandle }, { MAX_PAGE }] = await Promise.all([import('../../handle/handle.js'), import('../../handle/kv-operations.js')])
   const options = { prefix: parsed.text('prefix'), limit: MAX_PAGE, signal }
   let hasTtls = true
   let [exported, leased] = [0, 0]
@@ -17,7 +18,7 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
   let revision = 0
   const pages = async function * (after?: Uint8Array): AsyncGenerator<readonly Row[]> {
     try {
-      for await (const page of KvHandle.pagesOf(client as unknown as KvHandle, { ...options, after, ttls: hasTtls })) {
+      for await (const page of KvHandle.pagesOf(client as unknown as Handle, { ...options, after, ttls: hasTtls })) {
         revision = page.revision
         firstRevision ??= revision
         after = page.rows.at(-1)?.key
@@ -52,7 +53,7 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
 }
 
 /**
- * Marks the first and the last of several lines, so that an import notices a file that was cut between two lines. The marks are fields, and
+ * Marks the first and the last line, so that an import notices a file that was cut between two lines. The marks are fields, and
  * not lines of their own, because scripts expect a key in each line.
  */
 async function * linesOf (pages: AsyncIterable<readonly Row[]>, end: string): AsyncGenerator<Buffer> {
@@ -66,7 +67,7 @@ async function * linesOf (pages: AsyncIterable<readonly Row[]>, end: string): As
     }
     if (lines.length > 0) yield Buffer.from(lines.join('\n') + end)
   }
-  if (last !== undefined) yield Buffer.from(lineOf(last, count === 0 ? undefined : 'end') + end)
+  if (last !== undefined) yield Buffer.from(lineOf(last, 'end') + end)
 }
 
 function lineOf ({ key, value, ttl }: Row, mark: 'start' | 'end' | undefined): string {

@@ -9,7 +9,7 @@ import { decodeItem, QUEUE_ROWS, queueKeys, queueOfRow, sequenceOf } from '../..
 import { decodeTimeline, NO_TIMELINE } from '../../machine/kv/rules/queue-timeline.js'
 import { isProgramKey, isSameValue, QUARANTINE } from '../../recipes/quarantine.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
-import { decodeRetention, RETENTION_ROW } from '../../recipes/shared/retention.js'
+import { decodeRetention, NO_LIMIT, RETENTION_ROW } from '../../recipes/shared/retention.js'
 import { outdatedProgress, withoutWorker } from './other-jobs.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
@@ -186,8 +186,8 @@ async function largerRetention ({ key, value }: Pick<KvRow, 'key' | 'value'>, ow
   return [{ type: 'put', key, value }]
 }
 
-/** Without a number, or with 0, all entries are kept. */
-const limitOf = (retention: Uint8Array | undefined): number => decodeRetention(retention) || Infinity
+/** Without a number, all entries are kept. */
+const limitOf = (retention: Uint8Array | undefined): number => decodeRetention(retention) ?? Infinity
 
 /** Ends the trimming of the logs and configurations that have no number in the other group. That row would be their first one. */
 async function liftedRetentions ({ rows, progress }: ImportPart, own: ReadOwn, compare: Compare[]): Promise<TxnOp[]> {
@@ -198,7 +198,7 @@ async function liftedRetentions ({ rows, progress }: ImportPart, own: ReadOwn, c
     const [prefix] = TRIMMED.exec(text) ?? []
     if (prefix !== undefined && !before.startsWith(prefix) && !RETENTION.test(text)) {
       const key = fromByteString(prefix + RETENTION_ROW)
-      if (await own(key) !== undefined) ops.push(...await largerRetention({ key, value: fromByteString('0') }, own, compare))
+      if (await own(key) !== undefined) ops.push(...await largerRetention({ key, value: fromByteString(NO_LIMIT) }, own, compare))
     }
     before = text
   }

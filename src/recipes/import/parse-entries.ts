@@ -206,6 +206,8 @@ class EntryParser {
     if (mark !== '"start"' && mark !== '"end"') return
     if (mark === '"start"') this.#checkExportEnded()
     this.#openExport = mark === '"start"' ? line : undefined
+    // An export has plain values, whatever they look like.
+    this.#texts = 'other'
     fields.delete('export')
   }
 

@@ -13,13 +13,16 @@ export interface RetentionOption {
 /** The last byte of the key of a stored retention. It sorts before the entries, so a merge imports it before them. */
 export const RETENTION_ROW = 'a'
 
-/** Stored for Infinity. Versions up to 0.7.0 stored it in a log whose handles had no option. */
-const NO_LIMIT = 0
+/** Stored for Infinity. A process of 0.7.0 then keeps the most that it can. For 0, it would trim by its default. */
+export const NO_LIMIT = '999999999999999'
 
-/** Returns undefined if the row is missing, or another program has written something else there. */
+/**
+ * Returns undefined if the row is missing, or another program has written something else there. So it does for 0, which versions up
+ * to 0.7.0 stored in a log whose handles had no option.
+ */
 export function decodeRetention (value: Uint8Array | undefined): number | undefined {
-  const text = value === undefined || value.length > 15 ? '' : Buffer.from(value).toString()
-  return /^\d+$/.test(text) ? Number(text) : undefined
+  const text = value === undefined || value.length > NO_LIMIT.length ? '' : Buffer.from(value).toString()
+  return text === NO_LIMIT ? Infinity : /^[1-9]\d*$/.test(text) ? Number(text) : undefined
 }
 
 /**
@@ -39,20 +42,19 @@ export class Retention {
   /** Returns the number of entries to keep: the handle's option, or else the larger of the stored number and the default. */
   kept (stored: number | undefined): number {
     const { fallback, max } = this.option
-    if ((stored ?? NO_LIMIT) === NO_LIMIT) return this.given ?? Infinity
-    return this.given ?? Math.min(Math.max(stored ?? 0, fallback), max)
+    return this.given ?? (stored === undefined || stored === Infinity ? Infinity : Math.min(Math.max(stored, fallback), max))
   }
 
   /** Returns the value that a write must store, if any. */
   toStore (stored: number | undefined): Uint8Array | undefined {
-    const given = this.given === Infinity ? NO_LIMIT : this.given
-    return given === undefined || given === stored ? undefined : utf8Bytes(String(given))
+    const { given } = this
+    return given === undefined || given === stored ? undefined : utf8Bytes(given === Infinity ? NO_LIMIT : String(given))
   }
 
   /** Call this after a write has replaced the stored number. `hadMore`: there were more entries than this handle keeps. */
   warnIfLowered (stored: number | undefined, hadMore: boolean): void {
     const { given, option: { name }, what } = this
-    const wasGiven = stored !== undefined && stored !== NO_LIMIT
+    const wasGiven = stored !== undefined && stored !== Infinity
     if (given === undefined || !(wasGiven ? given < stored : hadMore)) return
     const before = wasGiven ? `${name}: ${stored}` : `a larger ${name}`
     warnOnce('RAFTMESH_RETENTION', `${what} had ${before}, and this handle has lowered it to ${given}, so older entries are ` +

@@ -572,7 +572,7 @@ describe('the command of an import', () => {
 describe('the retention of a configuration and of a log', () => {
   it.each([
     ['500', '20000', '20000'], ['20000', '500', '20000'],
-    [undefined, '500', undefined], ['0', '500', '0'], ['500', '0', '0'], ['500', undefined, '0'], [undefined, undefined, undefined]
+    [undefined, '500', undefined], ['0', '500', '0'], ['500', '0', '0'], ['500', undefined, '999999999999999'], [undefined, undefined, undefined]
   ])('is the larger of %s and %s, where no number keeps all', async (own, other, kept) => {
     const { winner, loser } = await pair()
     const keys = ['\0config/p\0a', '\0log/l\0a']

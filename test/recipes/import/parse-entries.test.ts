@@ -250,3 +250,8 @@ describe('advice', () => {
     }
   })
 })
+
+it('takes the values of an export as they are, also if all of them look like base64', async () => {
+  await expectEntries(linesOf([{ key: 'a', value: base64('a token'), export: 'end' }]), [['a', base64('a token')]])
+  await expect(parseInPieces(linesOf([{ key: 'a', value: base64('a token') }]), Infinity)).rejects.toThrow('look like base64')
+})
