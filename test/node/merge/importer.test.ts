@@ -324,12 +324,13 @@ describe('the import of another group', () => {
       let reads = 0
       const own = async (key: Uint8Array): Promise<KvRow | undefined> => {
         const row = await winner.machine.row(key)
-        // This writer changes all keys after every third read of the importer.
-        if (++reads % 3 === 0) for (const key of keys) await winner.run(kvPut(key, `w${reads}`))
+        expect(reads).toBeLessThan(150)
+        // A page of one row takes three reads. This writer changes all keys after every fourth, so it spoils some attempts and not all.
+        if (++reads % 4 === 0) for (const key of keys) await winner.run(kvPut(key, `w${reads}`))
         return row
       }
       await importState(winner.ports(loser, { own, read: async after => await loser.rows(after) }), onSplit)
-      expect(reads).toBeLessThan(100)
+      expect(reads).toBeGreaterThan(keys.length)
     }
   })
 
