@@ -1,4 +1,5 @@
 import { InvalidArgumentError, InvalidValueError, isError, messageOf, programCause } from '../errors.js'
+import { isDate } from './realms.js'
 
 /**
  * Strictness of a conversion to or from JSON. `lenient` writes the same values as `JSON.stringify`. `exact` refuses
@@ -66,6 +67,15 @@ const digitsOf = (decimal: string): string => /[1-9](?:\d*[1-9])?/.exec(decimal.
 /** Returns a value as JSON. `what` begins the message of the error. */
 export function formatJson (value: unknown, what: string, mode: JsonMode): string {
   return stringify(value, what, mode, mode === 'exact' ? refuseChange : undefined)
+}
+
+/** Like `formatJson` in the mode `exact`, but a valid date becomes its ISO text, and `onDate` is called. */
+export function formatWithDates (value: unknown, what: string, onDate: () => void): string {
+  return stringify(value, what, 'exact', function (key, converted) {
+    if (typeof converted !== 'string' || typeof this[key] === 'string' || !isDate(this[key])) return refuseChange.call(this, key)
+    onDate()
+    return converted
+  })
 }
 
 /** Like `formatJson` in the mode `exact`, but a value with `toJSON`, such as a date, is converted by it. */

@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from 'node:util'
 import { describe, quote } from '../../base/arguments.js'
 import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.js'
-import { isPromise } from '../../base/realms.js'
+import { isDate, isPromise } from '../../base/realms.js'
 import { InvalidArgumentError, InvalidValueError, messageOf, programCause, withKey } from '../../errors.js'
-import { formatJson, parseJson } from '../../base/json.js'
+import { formatJson, formatWithDates, parseJson } from '../../base/json.js'
 import { textOfKey } from '../kv-operations.js'
+import { isSame, leavesOf, partAt } from './schema-values.js'
 import { StoredForm } from './stored-form.js'
 import { ValueEdit } from './value-edit.js'
+import { ValueOrigins } from './value-origins.js'
+import type { Refuse } from './value-origins.js'
 import type { Path } from './schema-values.js'
 import type { Output, Trials } from './stored-form.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
@@ -41,11 +44,9 @@ export class JsonCodec<T> {
   /** Returns a promise only if the schema does, so that other writes are sent in the order of their calls. */
   encode (input: unknown, what: string, key?: Uint8Array): Encoded<T> | Promise<Encoded<T>> {
     return namingKey(key, () => {
+      if (this.#schema !== undefined) return this.#encodeInput(input, what)
       const text = formatJson(input, what, 'exact')
-      if (this.#schema === undefined) return { text, value: JSON.parse(text) as T }
-      return whenReady(this.#formOf(text, what), form => form.isUnchanged
-        ? { text, value: form.output as T }
-        : this.#run(fix(form, what)))
+      return { text, value: JSON.parse(text) as T }
     }) as Encoded<T> | Promise<Encoded<T>>
   }
 
@@ -54,29 +55,53 @@ export class JsonCodec<T> {
    * the stored value, and `whatNew` the changed one.
    */
   async edit (bytes: Uint8Array, what: string, whatNew: string, key: Uint8Array): Promise<Editable<T>> {
-    const encodeWhole = async (next: unknown): Promise<Encoded<T>> => await this.encode(next, whatNew, key)
-    if (this.#schema === undefined) return { value: await this.decode(bytes, what, key), encode: encodeWhole }
-    const refuse = (path: Path, problem: string): never => {
-      throw new InvalidValueError(`${whatNew} cannot be stored with its change of ${showPath(path)}, because ${problem}: ` +
-        'nothing was written; change the fields of the input in place, or use a view without the transform')
+    if (this.#schema === undefined) return { value: await this.decode(bytes, what, key), encode: async next => await this.encode(next, whatNew, key) }
+    const refuse: Refuse = (path, problem, advice = 'change it through a view without the schema, or write the whole value with set') => {
+      throw new InvalidValueError(`${whatNew} cannot be stored at ${showPath(path)}, because ${problem}: nothing was written; ${advice}`)
     }
-    const [value, edit] = await namingKey(key, async () => {
+    return await namingKey(key, async () => {
       const stored = parseJson(bytes, what, 'exact')
       const form = await this.#formOf(JSON.stringify(stored), what)
-      const { dropped } = await this.#run(form.settle())
-      const isPlain = dropped.length === 0 && isDeepStrictEqual(form.input, form.output)
-      return [form.output as T, isPlain ? undefined : new ValueEdit(stored, dropped, form.input, form.output, refuse)] as const
+      const dropped = await this.#run(form.settle())
+      const originsFor = (output: unknown): ValueOrigins => new ValueOrigins(stored, dropped, form.input, output, refuse)
+      const isPlain = dropped.unread.length + dropped.ignored.length === 0 && isDeepStrictEqual(form.input, form.output)
+      const known = isPlain ? undefined : originsFor(form.output)
+      const encode = async (next: unknown): Promise<Encoded<T>> => {
+        const whole = isPlain ? await this.encode(next, whatNew) : undefined
+        if (whole !== undefined && isSame(whole.value, next)) return whole
+        return await this.#encodeChange(known ?? originsFor(form.input), next, whatNew, refuse)
+      }
+      return { value: form.output as T, encode: async (next: unknown) => await namingKey(key, async () => await encode(next)) }
     })
-    if (edit === undefined) return { value, encode: encodeWhole }
-    const encode = async (next: unknown): Promise<Encoded<T>> => {
-      const input: unknown = JSON.parse((await this.encode(edit.merge(next), whatNew)).text)
-      edit.restore(input)
-      const text = JSON.stringify(input)
-      const checked = await this.#check(JSON.parse(text), whatNew)
-      edit.verify(input, checked.value)
-      return { text, value: checked.value }
+  }
+
+  /** Tries the stored value with the changes, and then the returned value itself, which a schema that migrates needs. */
+  async #encodeChange (origins: ValueOrigins, next: unknown, what: string, refuse: Refuse): Promise<Encoded<T>> {
+    origins.trace(next)
+    const attempt = async (isRewrite: boolean): Promise<Encoded<T> & { isWhole: boolean }> => {
+      const edit = new ValueEdit(origins, isRewrite, refuse)
+      const encoded = await this.encode(edit.merge(next), what)
+      const form = new StoredForm(JSON.parse(encoded.text), encoded.value)
+      const { isWhole } = await this.#run(edit.verify(next, form))
+      const text = JSON.stringify(edit.restore(JSON.parse(encoded.text)))
+      if (text === encoded.text) return { ...encoded, isWhole }
+      const { value } = await this.#check(JSON.parse(text), what)
+      if (!(await this.#run(form.gives(value)))) refuse([], 'stored data that the schema has hidden would show in it')
+      return { text, value, isWhole }
     }
-    return { value, encode: async next => await namingKey(key, async () => await encode(next)) }
+    const [merged] = await Promise.allSettled([attempt(false)])
+    if (merged.status === 'fulfilled' && merged.value.isWhole) return merged.value
+    const [rewritten] = await Promise.allSettled([attempt(true)])
+    if (rewritten.status === 'fulfilled' && (rewritten.value.isWhole || merged.status === 'rejected')) return rewritten.value
+    if (merged.status === 'rejected') throw merged.reason
+    return merged.value
+  }
+
+  #encodeInput (input: unknown, what: string): Encoded<unknown> | Promise<Encoded<unknown>> {
+    let dates: Path[] | undefined
+    const text = formatWithDates(input, what, () => { dates ??= leavesOf(input).filter(([, leaf]) => isDate(leaf)).map(([path]) => path) })
+    return whenReady(this.#formOf(text, what), form =>
+      form.isUnchanged && dates === undefined ? { text, value: form.output } : this.#run(fix(form, dates ?? [], what)))
   }
 
   async decode (bytes: Uint8Array, what: string, key?: Uint8Array): Promise<T> {
@@ -96,13 +121,12 @@ export class JsonCodec<T> {
   }
 
   #formOf (text: string, what: string): StoredForm | Promise<StoredForm> {
-    const startedAt = Date.now()
     // The schema gets a copy: it may change its input, and the caller may change its object during an asynchronous check.
-    return whenReady(this.#check(JSON.parse(text), what), ({ value }) => new StoredForm(JSON.parse(text), value, startedAt))
+    return whenReady(this.#check(JSON.parse(text), what), ({ value }) => new StoredForm(JSON.parse(text), value))
   }
 
   /** Runs the schema for each trial. Returns a promise only if the schema does. */
-  #run<R extends object> (trials: Trials<R>, last?: Output): R | Promise<R> {
+  #run<R> (trials: Trials<R>, last?: Output): R | Promise<R> {
     for (let step = trials.next(last); ;) {
       if (step.done === true) return step.value
       const output = this.#try(step.value)
@@ -141,7 +165,12 @@ export class JsonCodec<T> {
   }
 }
 
-function * fix (form: StoredForm, what: string): Trials<Encoded<unknown>> {
+function * fix (form: StoredForm, dates: readonly Path[], what: string): Trials<Encoded<unknown>> {
+  const dateAt = (path: Path): Date => new Date(partAt(form.input, path) as string)
+  if (dates.length > 0 && !(yield * form.isSameWith(dates, dateAt))) {
+    throw new InvalidValueError(`${what} cannot be written as JSON: ${showPath(dates[0])} is an instance of Date, and the schema does not ` +
+      'read its text as that Date. Give it as text, or use z.coerce.date()')
+  }
   yield * form.settle()
   const unfixed = yield * form.findUnfixed()
   if (unfixed === undefined) return { text: JSON.stringify(form.input), value: form.output }

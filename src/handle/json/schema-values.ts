@@ -59,3 +59,19 @@ export function hidesData (value: unknown, seen = new Set<unknown>()): boolean {
   seen.add(value)
   return partsOf(value)?.some(part => hidesData(part, seen)) ?? true
 }
+
+/** Leaves out the items without a key. */
+export function groupBy<T> (items: Iterable<T>, keyOf: (item: T) => string | undefined): Map<string | undefined, T[]> {
+  const groups = new Map<string | undefined, T[]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    if (key !== undefined && groups.get(key)?.push(item) === undefined) groups.set(key, [item])
+  }
+  return groups
+}
+
+/** Returns the parts of a value that are neither arrays nor records, with their paths. */
+export function leavesOf (value: unknown, path: Path = [], outer: readonly unknown[] = []): Array<[Path, unknown]> {
+  if (outer.includes(value) || (!Array.isArray(value) && !isRecord(value))) return [[path, value]]
+  return Object.entries(value).flatMap(([name, part]) => leavesOf(part, [...path, name], [...outer, value]))
+}

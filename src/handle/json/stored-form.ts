@@ -5,7 +5,7 @@
  * between input and output is tried: the schema runs again on a changed copy of the input.
  */
 import { isDate } from '../../base/realms.js'
-import { fieldOf, hidesData, isObject, isRecord, isSame, partAt, print, setField } from './schema-values.js'
+import { fieldOf, groupBy, hidesData, isObject, isRecord, isSame, leavesOf, partAt, print, setField } from './schema-values.js'
 import type { Fields, Path } from './schema-values.js'
 
 export interface Output { readonly value: unknown }
@@ -17,6 +17,13 @@ const MAX_READ_NAMES = 64
 const MAX_ADDED_NAMES = 256
 /** A value that a schema refuses or passes on, unless it ignores the field. */
 const FOREIGN = Symbol('trial')
+
+const DAY_MS = 86_400_000
+/** A default between two days ago and this many days from now counts as computed from the clock, as an expiry is. */
+const DAYS_AHEAD = 367
+
+/** The fields that the output does not depend on. The schema has looked at the `ignored` ones. */
+export interface Dropped { readonly unread: readonly Path[], readonly ignored: readonly Path[] }
 
 interface Differences {
   /** Fields that only the output has. */
@@ -33,8 +40,7 @@ export class StoredForm {
   /** Defaults that no input reproduces. */
   readonly #unfilled: Path[] = []
 
-  /** @param startedAt - the time of day before the run, in ms */
-  constructor (readonly input: unknown, readonly output: unknown, private readonly startedAt: number) {
+  constructor (readonly input: unknown, readonly output: unknown) {
     compare(input, output, [], this.#found)
   }
 
@@ -42,7 +48,7 @@ export class StoredForm {
   get isUnchanged (): boolean { return Object.values(this.#found).every(paths => paths.length === 0) }
 
   /** Fills in the defaults, and removes the dropped fields. */
-  * settle (): Trials<{ dropped: Path[] }> {
+  * settle (): Trials<Dropped> {
     const dropped = yield * this.#drop()
     // A schema that renames fields before it checks them accepts both names, so the new one would pass for a default.
     const renamed = new Set(this.#found.missing.filter(path => partAt(this.input, path) !== undefined).map(bare))
@@ -55,12 +61,12 @@ export class StoredForm {
         break
       }
     }
-    return { dropped }
+    return dropped
   }
 
   /** Returns a part of the output that each read would make anew, such as a random default behind a transform. Call it after `settle`. */
   * findUnfixed (): Trials<Path | undefined> {
-    const { output, startedAt } = this
+    const { output } = this
     const made = [...this.#found.added.filter(path => partAt(this.input, path) === undefined), ...this.#found.reshaped]
     if (made.length === 0) return undefined
     const second = (yield this.#copy())?.value
@@ -72,17 +78,25 @@ export class StoredForm {
     const third = (yield this.#copy())?.value
     return this.#unfilled.find(path => {
       const [a, b, c] = [output, second, third].map(value => partAt(value, path))
-      return (isDate(a) && a.getTime() >= startedAt && a.getTime() <= Date.now()) || (!isSame(a, b) && !isSame(b, c))
+      return timeIn(a) !== undefined || (!isSame(a, b) && !isSame(b, c))
     })
   }
 
+  /** Returns whether the output stays the same with other values at `paths` of the input. */
+  * isSameWith (paths: readonly Path[], valueAt: (path: Path) => unknown): Trials<boolean> {
+    return yield * this.#agrees(yield this.#copy(paths, valueAt))
+  }
+
+  /** Returns whether another output is this one, apart from the parts that differ in each run. */
+  * gives (value: unknown): Trials<boolean> { return yield * this.#agrees({ value }) }
+
   * #ignores (paths: readonly Path[]): Trials<boolean> {
-    return yield * this.#agrees(yield this.#copy(paths, () => FOREIGN))
+    return yield * this.isSameWith(paths, () => FOREIGN)
   }
 
   /** Sets the fields at `inputs`, if the output then has the same values at `paths` again. */
   * #fill (inputs: readonly Path[], paths: readonly Path[]): Trials<boolean> {
-    for (const toInput of [toJson, (value: unknown) => isDate(value) ? value.getTime() : undefined]) {
+    for (const toInput of INPUT_FORMS) {
       const inputAt = (path: Path): unknown => toInput(partAt(this.output, path.with(-1, paths[0][path.length - 1])))
       if (inputs.some(path => inputAt(path) === undefined)) continue
       if (!(yield * this.#agrees(yield this.#copy(inputs, inputAt), paths))) continue
@@ -92,9 +106,9 @@ export class StoredForm {
     return false
   }
 
-  * #drop (): Trials<Path[]> {
+  * #drop (): Trials<Dropped> {
     const { missing } = this.#found
-    if (missing.length === 0) return []
+    if (missing.length === 0) return { unread: [], ignored: [] }
     const read = new Set<Path>()
     const watched = this.#copy()
     for (const [holder, name, path] of placesOf(watched, missing)) {
@@ -103,12 +117,12 @@ export class StoredForm {
     }
     // Printing reads the parts that the schema has passed on as they are.
     print((yield watched)?.value)
-    const dropped = yield * this.#remove(missing.filter(path => !read.has(path)))
+    const dropped = { unread: yield * this.#remove(missing.filter(path => !read.has(path))), ignored: [] as Path[] }
     if (hidesData(this.output)) return dropped
     // A field that was read can still be unknown: another option of a union has it, or the schema has copied its input.
     const groups = byName([...read])
     for (const paths of groups.length > MAX_READ_NAMES ? groups.filter(paths => paths.length > 1).slice(0, MAX_READ_NAMES) : groups) {
-      if (yield * this.#ignores(paths)) for (const path of yield * this.#remove(paths, paths)) dropped.push(path)
+      if (yield * this.#ignores(paths)) for (const path of yield * this.#remove(paths, paths)) dropped.ignored.push(path)
     }
     return dropped
   }
@@ -126,11 +140,26 @@ export class StoredForm {
   }
 
   #copy (paths: readonly Path[] = [], valueAt?: (path: Path) => unknown): unknown {
+    if (paths[0]?.length === 0) return valueAt?.(paths[0])
     const copy = toJson(this.input)
     change(copy, paths, valueAt)
     return copy
   }
 }
+
+/** Returns, in ms, a time near the present that a value holds as a Date, in ms, in seconds or as ISO text. */
+function timeIn (value: unknown): number | undefined {
+  const times = leavesOf(value).flatMap(([, leaf]) =>
+    typeof leaf === 'number' ? [leaf, 1000 * leaf] : isDate(leaf) ? leaf.getTime() : typeof leaf === 'string' && /^\d{4}-/.test(leaf) ? Date.parse(leaf) : [])
+  return times.find(ms => ms > Date.now() - 2 * DAY_MS && ms < Date.now() + DAYS_AHEAD * DAY_MS)
+}
+
+const asTime = (format: (ms: number) => unknown) => (value: unknown): unknown => {
+  const ms = isDate(value) ? value.getTime() : timeIn(value)
+  return ms === undefined || Number.isNaN(ms) ? undefined : format(ms)
+}
+/** The inputs that may give a default again. */
+const INPUT_FORMS = [toJson, asTime(ms => ms), asTime(ms => ms / 1000), asTime(ms => new Date(ms).toISOString())]
 
 /** Returns the names that a field of the output may have in the input. */
 const spellingsOf = (name: string): Set<string> => new Set([name, name.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`), `_${name}`])
@@ -174,12 +203,7 @@ function agrees (output: unknown, tried: unknown, again: unknown, outer: readonl
 
 /** Groups the fields that have the same name and depth, as those of the elements of an array. The largest group is the first. */
 function byName (paths: readonly Path[]): Path[][] {
-  const groups = new Map<string, Path[]>()
-  for (const path of paths) {
-    const name = `${path.length} ${path[path.length - 1]}`
-    if (groups.get(name)?.push(path) === undefined) groups.set(name, [path])
-  }
-  return [...groups.values()].sort((a, b) => b.length - a.length)
+  return [...groupBy(paths, path => `${path.length} ${path[path.length - 1]}`).values()].sort((a, b) => b.length - a.length)
 }
 
 /** Returns the object and the name for each path whose object exists. */

@@ -1,193 +1,153 @@
 /**
  * Carries the change of an update over to the stored value. The function gets the output of the schema, and what it returns unchanged
- * must not be stored: the next read would transform it again.
+ * must not be stored: the next read would transform it again. The result counts only if a read gives what the function has returned.
  */
-import { fieldOf, hidesData, isObject, isRecord, isSame, partAt, print, setField } from './schema-values.js'
+import { isDate } from '../../base/realms.js'
+import { fieldOf, groupBy, isObject, isRecord, partAt, print, setField } from './schema-values.js'
+import { identityOf } from './value-origins.js'
 import type { Fields, Path } from './schema-values.js'
+import type { StoredForm, Trials } from './stored-form.js'
+import type { Part, Refuse, ValueOrigins } from './value-origins.js'
 
-/** A part of the output, as it was before the function could change it in place. */
-interface Part {
-  /** The input for this part. Undefined if the schema has computed it. */
-  readonly input: unknown
-  readonly printed: string
-  /** The fields or elements, if the part has the same shape as its input. */
-  readonly parts: ReadonlyMap<string, Part> | undefined
-  /** The part can change without a trace in `printed`. */
-  readonly isOpaque: boolean
-}
+/** A part that a read would not give as the function has returned it. */
+interface Difference { readonly path: Path, readonly wanted: unknown, readonly read: unknown, readonly part: Part | undefined }
 
-/** An input of undefined leaves the field out. */
-interface Merged { readonly input: unknown }
-
-/** Is called with the part of a value that an update cannot carry over. */
-type Refuse = (path: Path, problem: string) => never
-
-/** One attempt of an update. Call `merge`, `restore` and `verify`, in this order. */
+/** One way to store the result of an update. Call `merge`, `verify` and `restore`, in this order. */
 export class ValueEdit {
-  readonly #root: Part
-  readonly #partOf = new Map<unknown, Part>()
-  /** For each object of the input, its stored fields that the schema does not know. */
-  readonly #unknown = new Map<unknown, Fields>()
-  readonly #kept: Array<[Path, Fields]> = []
-  /** Each gets the new input and its output. */
-  readonly #checks: Array<(input: unknown, output: unknown) => void> = []
+  /** Each puts hidden data back into the part of the new input at its path. */
+  readonly #hidden: Array<[Path, (holder: unknown) => void]> = []
 
-  /** @param input - `stored` with its defaults, and without the fields at `dropped` */
-  constructor (stored: unknown, dropped: readonly Path[], input: unknown, output: unknown, private readonly refuse: Refuse) {
-    for (const path of dropped) {
-      const holder = partAt(input, path.slice(0, -1))
-      if (holder === undefined) continue
-      if (!this.#unknown.has(holder)) this.#unknown.set(holder, {})
-      setField(this.#unknown.get(holder) as Fields, path[path.length - 1], partAt(stored, path))
-    }
-    this.#root = this.#record(input, output)
+  /** @param isRewrite - whether unchanged parts are stored as the function has seen them */
+  constructor (private readonly origins: ValueOrigins, private readonly isRewrite: boolean, private readonly refuse: Refuse) {}
+
+  /** Returns the new input, without the data that the schema hides. */
+  merge (next: unknown): unknown { return this.#merge(this.origins.root, next, [], []) }
+
+  restore (input: unknown): unknown {
+    for (const [path, put] of this.#hidden) put(partAt(input, path))
+    return input
   }
 
-  /** Returns the new input: the old one, with the parts that differ in `next`. */
-  merge (next: unknown): unknown { return this.#merge(this.#root, next, [], []).input }
-
-  /** Puts the unknown fields back into the new input. */
-  restore (input: unknown): void {
-    for (const [path, fields] of this.#kept) {
-      const holder = partAt(input, path)
-      if (!isRecord(holder)) continue
-      for (const [name, value] of Object.entries(fields)) if (!Object.hasOwn(holder, name)) setField(holder, name, value)
+  /** Refuses a new input that does not read as `next`. It is not whole if the schema has dropped a field that the function has added. */
+  * verify (next: unknown, form: StoredForm): Trials<{ isWhole: boolean }> {
+    const refuse = ({ path }: Difference): never => this.refuse(path, 'the schema would make a read give something else there')
+    const normalized: Difference[] = []
+    let isWhole = true
+    for (const difference of this.#compare(this.origins.root, next, form.output, [])) {
+      const { path, wanted, read, part } = difference
+      const isStored = partAt(form.input, path) !== undefined
+      const holder = partAt(form.output, path.slice(0, -1))
+      if (!isStored && part === undefined && isRecord(holder) && !Object.hasOwn(holder, path[path.length - 1])) isWhole = false
+      else if (!isStored || wanted === undefined || isDate(wanted)) refuse(difference)
+      // What has another type than the output, such as the text for a Date, is meant as input.
+      else if (typeOf(wanted) !== typeOf(read)) continue
+      else if (isObject(read) || (typeof read !== 'string' && print(read) === part?.printed)) refuse(difference)
+      else normalized.push(difference)
     }
+    // A change such as trimming is harmless: it leaves its own result as it is.
+    const reads = new Map(normalized.map(({ path, read }) => [path, read]))
+    if (reads.size > 0 && !(yield * form.isSameWith([...reads.keys()], path => reads.get(path)))) refuse(normalized[0])
+    return { isWhole }
   }
 
-  verify (input: unknown, output: unknown): void { for (const check of this.#checks) check(input, output) }
-
-  #record (input: unknown, output: unknown): Part {
-    const known = this.#partOf.get(output)
-    if (known !== undefined) return { ...known, input }
-    const isParallel = Array.isArray(input) ? Array.isArray(output) && output.length === input.length : isObject(input) && isRecord(output)
-    const parts = isParallel ? new Map<string, Part>() : undefined
-    const isOpaque = !isParallel && input !== undefined && isObject(output) && typeof output.toJSON !== 'function' && hidesData(output)
-    const part = { input, printed: print(output), parts, isOpaque }
-    if (isObject(output) && input !== undefined) this.#partOf.set(output, part)
-    if (parts === undefined) return part
-    const inputs = Array.isArray(input) ? inOrderOf(input, output as unknown[]) : input
-    for (const [name, value] of Object.entries(output as Fields)) {
-      if (value !== undefined) parts.set(name, this.#record(fieldOf(inputs, name), value))
+  #compare (before: Part | undefined, wanted: unknown, read: unknown, path: Path): Difference[] {
+    const [part, printed] = [this.origins.of(wanted, before), print(wanted)]
+    // A computed part may follow the changed ones.
+    if (printed === print(read) || (part?.input === undefined && part?.printed === printed && !this.isRewrite)) return []
+    const whole = [{ path, wanted, read, part }]
+    if (isRecord(wanted) && isRecord(read)) {
+      if (part?.printed === printed && identityOf(wanted) !== identityOf(read)) return whole
+      const isRenamed = part !== undefined && unseenFields(part, wanted).length > 0
+      const removed = [...isRenamed ? part.parts ?? [] : []].filter(([, { input }]) => input === undefined).map(([name]) => name)
+      return [...new Set([...Object.keys(wanted).filter(name => wanted[name] !== undefined), ...removed])]
+        .flatMap(name => this.#compare(part?.parts?.get(name), fieldOf(wanted, name), fieldOf(read, name), [...path, name]))
     }
-    return part
+    if (!Array.isArray(wanted) || !Array.isArray(read) || wanted.length !== read.length) return whole
+    // The schema may have sorted the elements.
+    const keyOf = (element: unknown): string => identityOf(element) ?? print(element)
+    const groups = groupBy(read.toReversed(), keyOf)
+    const sorted = wanted.map(element => groups.get(keyOf(element))?.pop())
+    const [reads, olds] = [sorted.includes(undefined) ? read : sorted, elementsOf(part)]
+    return wanted.flatMap((element, i) => this.#compare(olds(element, i), element, reads[i], [...path, String(i)]))
   }
 
-  /** `outer` has the objects around `next`. A cycle is left to the check of the JSON. */
-  #merge (before: Part | undefined, next: unknown, path: Path, outer: readonly unknown[]): Merged {
-    // An object that the function has moved takes its input along.
-    const part = this.#partOf.get(next) ?? before
-    if (outer.includes(next)) return { input: next }
-    if (part?.printed === print(next) && !part.isOpaque) return this.#keep(part.input, path)
+  /** Returns the input for `next`, or undefined to leave it out. `outer` has the objects around it. A cycle is left to the check of the JSON. */
+  #merge (before: Part | undefined, next: unknown, path: Path, outer: readonly unknown[]): unknown {
+    if (outer.includes(next)) return next
+    const part = this.origins.of(next, before)
     const isArray = Array.isArray(next)
-    if (!isArray && !isRecord(next)) return { input: next }
-    const like = part?.parts !== undefined && Array.isArray(part.input) === isArray ? part : undefined
-    if (like === undefined && part?.printed[0] === (isArray ? '[' : '{')) this.#expect(path, next, false)
-    if (isArray) return { input: this.#mergeArray(like, next, path, [...outer, next]) }
-    // The check of the JSON must see an instance, because it refuses those with getters.
-    const merged = Object.create(like === undefined || !this.#partOf.has(next) ? Object.getPrototypeOf(next) : null) as Fields
-    const fields = Object.entries(next).map(([name, value]): [string, unknown] =>
-      [name, this.#merge(like?.parts?.get(name), value, [...path, name], [...outer, next]).input])
-    for (const [name, value] of [...like === undefined ? [] : this.#unseenFields(like, next, path), ...fields]) {
-      if (value !== undefined) setField(merged, name, value)
+    const isContainer = isArray || isRecord(next)
+    const like = part?.parts !== undefined && isContainer && Array.isArray(part.input) === isArray ? part : undefined
+    const isUnchanged = part?.printed === print(next) && !part.isOpaque
+    if (part?.isFallback === true && (isUnchanged || isContainer)) {
+      this.refuse(path, 'the function has seen a fallback of the schema instead of the stored value')
     }
-    return { input: merged }
-  }
-
-  /** Returns the fields of the input that the output lacks, as after a renaming, unless the function has built a new input. */
-  #unseenFields ({ input, parts = new Map<string, Part>() }: Part, next: Fields, path: Path): Array<[string, unknown]> {
-    this.#keepUnknown(input, path)
-    const computed = [...parts].filter(([, part]) => part.input === undefined)
-    const isNewInput = computed.length > 0 && computed.every(([name]) => fieldOf(next, name) === undefined)
-    const unseen = isNewInput ? [] : Object.entries(input as Fields).filter(([name]) => !parts.has(name) && !Object.hasOwn(next, name))
-    for (const [name, part] of parts) {
-      const wanted = fieldOf(next, name)
-      const mayBeLost = wanted === undefined ? part.input === undefined && unseen.length > 0 : print(wanted) !== part.printed
-      if (mayBeLost) this.#expect([...path, name], wanted, true)
+    // Parts with hidden data are merged one by one, because equal ones may have changed places.
+    if (isUnchanged && like?.hides !== true && !(this.isRewrite && (isContainer || !isObject(next)))) return this.#keep(part.input, path)
+    if (part?.hides === true && (like === undefined ? isContainer || isUnchanged : part.isAssumed && this.isRewrite && part.parts?.size !== 1)) {
+      this.refuse(path, 'the schema has reshaped it, and stored data that it hides would be lost')
     }
-    return unseen.map(([name, value]) => [name, this.#keep(value, [...path, name]).input])
-  }
-
-  #mergeArray (before: Part | undefined, next: unknown[], path: Path, outer: readonly unknown[]): unknown[] {
-    const olds = [...before?.parts?.values() ?? []]
-    const origins = this.#originsOf(olds, next, path)
-    const unchanged = origins.filter((part, i): part is Part => part?.printed === print(next[i]))
-    // A schema that sorts makes the positions of input and output differ. The wrong element would then change.
-    this.#checks.push((_, output) => {
-      const names = new Set(unchanged.flatMap(({ input }) => isRecord(input) ? Object.keys(input) : []))
-      const found = new Set(Object.values(partAt(output, path) ?? []).map(element => printKnown(this.#record(element, element), names)))
-      if (unchanged.some(part => !found.has(printKnown(part, names)))) this.refuse(path, 'the schema would change other elements too')
-    })
-    return Array.from(next, (element, i) => this.#merge(origins[i], element, [...path, String(i)], outer).input)
-  }
-
-  /** Returns for each element the old one from which the function has made it. */
-  #originsOf (olds: readonly Part[], next: readonly unknown[], path: Path): Array<Part | undefined> {
-    const equals = new Map<string, Part[]>()
-    /** Has null for a value that several elements have in this field. */
-    const owners = new Map<string, Part | null>()
-    for (const old of olds.toReversed()) {
-      if (equals.get(old.printed)?.push(old) === undefined) equals.set(old.printed, [old])
-      for (const [name, { printed }] of old.parts ?? []) owners.set(`${name} ${printed}`, owners.has(`${name} ${printed}`) ? null : old)
+    if (!isContainer) return next
+    const within = [...outer, next]
+    if (isArray) {
+      const olds = elementsOf(like)
+      const merged = Array.from(next, (element, i) => this.#merge(olds(element, i), element, [...path, String(i)], within))
+      if (like !== undefined) this.#keepFiltered(like, path)
+      return merged
     }
-    const origins = next.map(element => {
-      const same = equals.get(print(element))
-      return this.#partOf.get(element) ?? (same?.length === 1 ? same[0] : same?.pop())
-    })
-    const taken = new Set(origins)
-    return origins.map((origin, i) => {
-      const element = next[i]
-      if (origin !== undefined || !isObject(element)) return origin
-      const marks = Object.entries(element).map(([name, value]) => [name, print(value)])
-      const similar = new Set(marks.flatMap(([name, printed]) => owners.get(`${name} ${printed}`) ?? []))
-      const free = [...similar].filter(old => !taken.has(old))
-      const isMostlySame = (old: Part): boolean =>
-        2 * marks.filter(([name, printed]) => old.parts?.get(name)?.printed === printed).length > marks.length
-      const [here, likely] = [olds.length === next.length && !taken.has(olds[i]) ? olds[i] : undefined, free.filter(isMostlySame)]
-      if (likely.length === 1) return likely[0]
-      if (here !== undefined && free.every(old => old === here)) return here
-      // As a new element, it would lose the unknown fields of its origin, and the values that it has copied would be transformed again.
-      const hasCopied = ([name, printed]: string[]): boolean =>
-        olds.some(({ parts }) => parts?.get(name)?.printed === printed && isTransformed(parts.get(name) as Part))
-      if (free.some(old => this.#unknown.has(old.input)) || marks.some(hasCopied)) {
-        this.refuse([...path, String(i)], 'it may be a new element or the copy of an old one')
-      }
-      return undefined
-    })
+    // The check of the JSON must see a new instance, because it refuses those with getters.
+    const merged = Object.create(like !== undefined && this.origins.isOld(next) ? null : Object.getPrototypeOf(next)) as Fields
+    if (like !== undefined) this.#keepUnknown(like.input, path, like)
+    for (const [name, value] of like === undefined ? [] : unseenFields(like, next)) setField(merged, name, this.#keep(value, [...path, name]))
+    for (const [name, value] of Object.entries(next)) setField(merged, name, this.#merge(like?.parts?.get(name), value, [...path, name], within))
+    return merged
   }
 
-  /** Notes that the result must have `wanted` at `path`. `mayBeInput`: it may instead be a field that the schema reads. */
-  #expect (path: Path, wanted: unknown, mayBeInput: boolean): void {
-    this.#checks.push((input, output) => {
-      if ((mayBeInput && partAt(input, path) !== undefined) || isSame(partAt(output, path), wanted)) return
-      this.refuse(path, 'a transform of the schema computes it')
-    })
+  /** Keeps the elements that the schema has filtered out, at their old positions. */
+  #keepFiltered ({ input, parts }: Part, path: Path): void {
+    const shown = groupBy(parts?.values() ?? [], part => isObject(part.input) ? undefined : print(part.input))
+    const objects = new Set([...parts?.values() ?? []].map(part => part.input))
+    for (const [i, element] of (input as unknown[]).entries()) {
+      if (isObject(element) ? objects.has(element) : shown.get(print(element))?.pop() !== undefined) continue
+      const edit = new ValueEdit(this.origins, false, this.refuse)
+      const whole = edit.restore(structuredClone(edit.#keep(element, [])))
+      this.#hidden.push([path, holder => { if (Array.isArray(holder)) holder.splice(i, 0, whole) }])
+    }
   }
 
-  #keep (input: unknown, path: Path): Merged {
-    if (this.#unknown.size > 0 && isObject(input)) {
+  #keep (input: unknown, path: Path): unknown {
+    if (this.origins.unknown.size > 0 && isObject(input)) {
       this.#keepUnknown(input, path)
       for (const [name, part] of Object.entries(input)) this.#keep(part, [...path, name])
     }
-    return { input }
+    return input
   }
 
-  #keepUnknown (input: unknown, path: Path): void {
-    const fields = this.#unknown.get(input)
-    if (fields !== undefined) this.#kept.push([path, fields])
+  #keepUnknown (input: unknown, path: Path, like?: Part): void {
+    for (const [name, value] of Object.entries(this.origins.unknown.get(input) ?? {})) {
+      if (like?.parts?.get(name)?.isFallback === true) continue
+      this.#hidden.push([path, holder => { if (isRecord(holder) && !Object.hasOwn(holder, name)) setField(holder, name, value) }])
+    }
   }
 }
 
-const isTransformed = ({ input, printed }: Part): boolean => input !== undefined && print(input) !== printed
+const typeOf = (value: unknown): string => isRecord(value) ? 'record' : Object.prototype.toString.call(value)
 
-/** Prints an element without the fields that the schema computes, which may depend on the other elements. */
-function printKnown ({ printed, parts, input }: Part, names: ReadonlySet<string>): string {
-  return parts === undefined || Array.isArray(input) ? printed : [...names].map(name => parts.get(name)?.printed).join()
+/** Returns a function that gives the old element for a new one that is no object: an equal one. */
+function elementsOf (list: Part | undefined): (element: unknown, index: number) => Part | undefined {
+  const equals = groupBy([...list?.parts?.values() ?? []].reverse(), part => part.printed)
+  return (element, index) => {
+    const same = equals.get(print(element))
+    return (same?.length === 1 ? same[0] : same?.pop()) ?? (isObject(element) ? list?.parts?.get(String(index)) : undefined)
+  }
 }
 
-/** Returns the inputs in the order of the outputs, if the schema has only sorted them. */
-function inOrderOf (inputs: unknown[], outputs: readonly unknown[]): unknown[] {
-  const byText = new Map(inputs.map(input => [print(input), input]))
-  const sorted = outputs.map(output => byText.get(print(output)))
-  return sorted.includes(undefined) || new Set(sorted).size < inputs.length ? inputs : sorted
+/** Returns the fields of the input that the output lacks, as after a renaming, unless the function has built a new input. */
+function unseenFields ({ input, parts }: Part, next: Fields): Array<[string, unknown]> {
+  if (parts === undefined) return []
+  const unseen = Object.entries(input as Fields).filter(([name]) => !parts.has(name))
+  const computed = [...parts].filter(([, part]) => part.input === undefined)
+  const isNewInput = computed.length > 0 && computed.every(([name]) => fieldOf(next, name) === undefined) &&
+    unseen.some(([name]) => Object.hasOwn(next, name))
+  return isNewInput ? [] : unseen.filter(([name]) => !Object.hasOwn(next, name))
 }

@@ -83,6 +83,20 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       expect([read, read?.at]).toEqual([await world.run(kv.json(schema).get('k')), expect.any(Date)])
     })
 
+    it.each<[string, Schema]>([
+      ['in seconds', z.number().default(() => Math.floor(Date.now() / 1000)).transform(seconds => new Date(1000 * seconds))],
+      ['inside an object', z.number().default(() => Date.now() + 60_000).transform(ms => ({ ms }))]
+    ])('fixes a time %s behind a transform', async (_, at) => {
+      expect(await written(z.object({ at: at as never }), {})).toEqual({ at: expect.any(Number) })
+    })
+
+    it('takes a Date only if it reads as that Date', async () => {
+      const at = new Date(0)
+      expect(await written(z.object({ at: z.coerce.date() }), { at })).toEqual({ at: at.toJSON() })
+      expect(await written(z.coerce.date(), at)).toBe(at.toJSON())
+      for (const field of [name, z.unknown(), z.date()]) await expect(written(z.object({ at: field }), { at })).rejects.toThrow(InvalidValueError)
+    })
+
     it('fixes a default that the schema spells in another way', async () => {
       const schema = z.object({ _id: id, made_at: z.number().default(Date.now) }).transform(row => ({ id: row._id, madeAt: row.made_at }))
       expect(await written(schema, {})).toEqual({ _id: expect.any(String), made_at: expect.any(Number) })
@@ -90,6 +104,7 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
 
     it.each<[string, Schema]>([
       ['behind a transform', z.object({ id: id.transform(id => `user-${id}`) })], ['that is renamed', z.object({ key: id }).transform(({ key }) => ({ id: key }))],
+      ['that is a time in another form', z.object({ id: z.number().default(() => Math.floor(Date.now() / 60_000)).transform(n => new Date(60_000 * n)) })],
       ['that JSON has no form for', z.object({ id: z.date().default(() => new Date()) })]
     ])('refuses a changing default %s', async (_, schema) => {
       await expect(written(schema, {})).rejects.toThrow(/^The value of "k" would be different at each read, because the schema makes "id" anew/)
@@ -120,6 +135,16 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
     const priced = z.object({ name, price: cents })
     const [a, b] = [{ name: 'a', price: 1, x: 'of a' }, { name: 'b', price: 2, x: 'of b' }]
     const sorted = z.array(priced).transform(all => all.toSorted((one, other) => one.price - other.price))
+    const user = z.object({ name, role: name, active: z.boolean() })
+    const [users, dated, ranked] = [z.array(user), z.object({ at: z.coerce.date() }), z.array(z.object({ id: z.number(), at: z.number() }))]
+    const active = users.transform(all => all.filter(one => one.active))
+    const eve = { name: 'eve', role: 'user', active: true }
+    const [ann, bob, old] = ['ann', 'bob', 'old'].map(name => ({ ...eve, name, active: name !== 'old', hash: `of ${name}` }))
+    const current = z.object({ v: z.literal(2), price: z.number(), note: name.optional() })
+    const migrated = z.union([current, z.object({ v: z.literal(1), price: cents }).transform(row => ({ ...row, v: 2 }))])
+    const caught = z.object({ role: z.enum(['guest', 'admin']).catch('guest') })
+    const raise: Change = row => ({ ...row, price: row.price + 1 })
+    const promote: Change = all => { all[0].role = 'admin'; return all }
     async function updated (schema: Schema, before: unknown, change: Change): Promise<unknown> {
       await world.run(kv.json().set('k', before))
       const result = await world.run(kv.json(schema).update('k', change))
@@ -131,7 +156,31 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       ['another field', priced, a, line => ({ ...line, name: 'c' }), { ...a, name: 'c' }],
       ['a field in place', priced, a, line => Object.assign(line, { name: 'c' }), { ...a, name: 'c' }],
       ['nothing', cents, 4, price => price, 4],
-      ['a transformed field to a new input', priced, a, line => ({ ...line, price: 5 }), { ...a, price: 5 }],
+      ['a field to an input of another type', z.object({ at: name.transform(text => new Date(text)) }), { at: '2030' }, () => ({ at: '2031' }), { at: '2031' }],
+      ['a field that the schema trims', priced.extend({ name: name.trim() }), a, line => ({ ...line, name: ' c ' }), { ...a, name: ' c ' }],
+      ['a date', dated, { at: 5, x: 1 }, () => ({ at: new Date(0) }), { at: new Date(0).toJSON(), x: 1 }],
+      ['a date in place', dated, { at: 5 }, row => { row.at.setTime(0); return row }, { at: new Date(0).toJSON() }],
+      ['a value that a union migrates', migrated, { v: 1, price: 2, x: 1 }, raise, { v: 2, price: 201, x: 1 }],
+      ['a value that a preprocess migrates', z.preprocess((old: Value) => old.v === 1 ? { ...old, v: 2, price: 100 * old.price } : old, current),
+        { v: 1, price: 2, x: 1 }, raise, { v: 2, price: 201, x: 1 }],
+      ['a field that only the new version has', migrated, { v: 1, price: 2 }, row => ({ ...row, note: 'n' }), { v: 2, price: 200, note: 'n' }],
+      ['a field with a fallback to another value', caught, { role: 'owner' }, () => ({ role: 'admin' }), { role: 'admin' }],
+      ['an element of a filtered list', active, [old, ann, bob], promote, [old, { ...ann, role: 'admin' }, bob]],
+      ['an element before a filtered one', active, [ann, old], promote, [{ ...ann, role: 'admin' }, old]],
+      ['an element that the schema has moved', sorted, [b, a], all => [{ ...all[0] }], [a]],
+      ['a list that the schema sorts by a new element', users.transform(all => all.toSorted((x, y) => y.name.localeCompare(x.name))), [bob, ann],
+        all => [...all, eve], [bob, ann, eve]],
+      ['copies of the elements', users, [ann, bob], all => all.map((one: object) => ({ ...one, role: 'x' })), [{ ...ann, role: 'x' }, { ...bob, role: 'x' }]],
+      ['the order of copies', users, [ann, bob], all => structuredClone(all).reverse(), [bob, ann]],
+      ['the places of copies', z.record(name, user), { a: ann, b: bob }, all => ({ a: { ...all.b }, b: { ...all.a } }), { a: bob, b: ann }],
+      ['the list of a copy', z.object({ todo: z.array(priced), done: z.array(priced) }), { todo: [a, b], done: [] },
+        ({ todo }) => ({ todo: todo.slice(1), done: [{ ...todo[0] }] }), { todo: [b], done: [a] }],
+      ['the list of a changed copy', z.object({ todo: users, done: users }), { todo: [ann], done: [] },
+        ({ todo }) => ({ todo: [], done: [{ ...todo[0], active: false }] }), { todo: [], done: [{ ...ann, active: false }] }],
+      ['the numbers of the remaining elements', ranked, [{ id: 1, at: 0, x: 1 }, { id: 2, at: 1, x: 2 }],
+        all => all.slice(1).map((one: object, at: number) => ({ ...one, at })), [{ id: 2, at: 0, x: 2 }]],
+      ['an element to one with another id', ranked, [{ id: 1, at: 0, x: 1 }], () => [{ id: 2, at: 0 }], [{ id: 2, at: 0 }]],
+      ['an element without hidden data to another', users, [eve], () => [{ ...eve, name: 'c' }], [{ ...eve, name: 'c' }]],
       ['no field that the schema drops', priced, a, line => ({ ...line, password, x: 1 }), a],
       ['an optional field to none', z.object({ name: name.optional() }), a, () => ({}), { price: 1, x: 'of a' }],
       ['a field beside a date', z.object({ name, at: z.coerce.date() }), { name: 'a', at: 5 }, row => ({ ...row, name: 'c' }), { name: 'c', at: 5 }],
@@ -143,9 +192,8 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       ['the place of an object', z.record(name, priced), { a, b }, all => ({ c: all.a, a: all.b }), { c: a, a: b }],
       ['the order of elements', z.array(priced), [a, b], all => all.reverse(), [b, a]],
       ['the first element to none', z.array(priced), [a, b], all => all.slice(1), [b]],
-      ['the list by a new element', z.array(priced), [a, b], all => [all[1], { name: 'c', price: 3 }], [b, { name: 'c', price: 3 }]],
-      ['copies of the elements', z.array(priced), [a, b], all => all.map((line: object) => ({ ...line, name: 'c' })), [{ ...a, name: 'c' }, { ...b, name: 'c' }]],
-      ['a list of transformed numbers', z.array(cents), [1, 100], all => [3, ...all], [3, 1, 100]],
+      ['the list by a new element', users, [ann, bob], all => [eve, ...all], [eve, ann, bob]],
+      ['a list of transformed numbers', z.array(cents), [1, 100], all => all.toReversed(), [100, 1]],
       ['a sorted list', z.array(z.number()).transform(all => all.toSorted()), [3, 1, 2], all => [...all.slice(0, 2), 0], [1, 2, 0]]
     ])('changes %s, and keeps the rest', async (_, schema, before, change, expected) => {
       expect(await updated(schema, before, change)).toStrictEqual(expected)
@@ -160,9 +208,21 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       ['a renamed field', renamed, { first_name: 'a' }, user => ({ ...user, firstName: 'b' })],
       ['a renamed field to none', renamed, { first_name: 'a', nick: 'b' }, user => ({ ...user, nickName: undefined })],
       ['a computed field', totalled, { price: 4 }, line => ({ ...line, total: 1 })],
-      ['a date in place', z.object({ at: z.coerce.date() }), { at: 5 }, row => { row.at.setTime(6); return row }],
+      ['a number that would be transformed again', priced, a, raise],
+      ['such a number that was 0', priced, { name: 'a', price: 0 }, raise],
+      ['a list by such a number', z.array(priced), [a], all => [...all, { ...all[0], name: 'c' }]],
+      ['a renamed field that was missing', renamed, { first_name: 'a' }, user => ({ ...user, nickName: 'b' })],
+      ['an element to one that may be its copy', users, [ann, bob], all => { all.pop(); all.push(eve); return all }],
+      ['an element to one that may be its changed copy', users, [ann, bob], all => [all[0], { name: 'eve', role: 'guest', active: false }]],
+      ['an object to one that may be its copy', z.object({ owner: named }), { owner: a }, () => ({ owner: { name: 'c' } })],
+      ['copies without a name', z.array(z.object({ on: z.boolean() })), [{ on: true, x: 1 }, { on: false, x: 2 }], all => all.map(({ on }: Value) => ({ on: !on }))],
+      ['a field to the fallback that it shows', caught, { role: 'owner' }, row => ({ ...row, role: 'guest' })],
+      ['a field to a value that reads as the fallback', caught, { role: 'admin' }, () => ({ role: 'owner' })],
+      ['a part of a fallback', z.object({ s: z.object({ a: z.literal('x'), n: z.number() }).catch(() => ({ a: 'x' as const, n: 0 })) }),
+        { s: { a: 'y', n: 5, more: 1 } }, row => { row.s.n++; return row }],
+      ['a list that is a fallback', z.array(z.literal('a')).catch([]), ['a', 'b'], all => [...all, 'a']],
       ['a filtered list of transformed numbers', z.array(cents).transform(all => all.filter(n => n > 0)), [0, 1], all => [...all, 2]],
-      ['an element that the schema has moved', sorted, [b, a], all => [{ ...all[0], name: 'c' }, all[1]]],
+      ['the name in a copy', sorted, [b, a], all => [{ ...all[0], name: 'c' }, all[1]]],
       ['an element whose origin is unclear', z.array(priced), [a, b], all => [{ ...all[1], name: 'c' }]]
     ])('refuses to change %s', async (_, schema, before, change) => {
       await expect(updated(schema, before, change)).rejects.toMatchObject({ name: 'InvalidValueError', key: 'k' })
