@@ -55,7 +55,9 @@ export class JsonCodec<T> {
    * the stored value, and `whatNew` the changed one.
    */
   async edit (bytes: Uint8Array, what: string, whatNew: string, key: Uint8Array): Promise<Editable<T>> {
-    if (this.#schema === undefined) return { value: await this.decode(bytes, what, key), encode: async next => await this.encode(next, whatNew, key) }
+    if (this.#schema === undefined) {
+      return { value: await this.decode(bytes, what, key), encode: async next => await this.encode(next, whatNew, key) }
+    }
     const refuse: Refuse = (path, problem, advice = 'change it through a view without the schema, or write the whole value with set') => {
       throw new InvalidValueError(`${whatNew} cannot be stored at ${showPath(path)}, because ${problem}: nothing was written; ${advice}`)
     }
@@ -168,8 +170,8 @@ export class JsonCodec<T> {
 function * fix (form: StoredForm, dates: readonly Path[], what: string): Trials<Encoded<unknown>> {
   const dateAt = (path: Path): Date => new Date(partAt(form.input, path) as string)
   if (dates.length > 0 && !(yield * form.isSameWith(dates, dateAt))) {
-    throw new InvalidValueError(`${what} cannot be written as JSON: ${showPath(dates[0])} is an instance of Date, and the schema does not ` +
-      'read its text as that Date. Give it as text, or use z.coerce.date()')
+    throw new InvalidValueError(`${what} cannot be written as JSON: ${showPath(dates[0])} is an instance of Date, and the schema ` +
+      'does not read its text as that Date. Give it as text, or use z.coerce.date()')
   }
   yield * form.settle()
   const unfixed = yield * form.findUnfixed()

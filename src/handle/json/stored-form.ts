@@ -54,7 +54,7 @@ export class StoredForm {
     const renamed = new Set(this.#found.missing.filter(path => partAt(this.input, path) !== undefined).map(bare))
     const added = this.#found.added.filter(path => !renamed.has(bare(path)))
     for (const paths of byName(added).slice(0, MAX_ADDED_NAMES)) {
-      for (const name of spellingsOf(paths[0][paths[0].length - 1])) {
+      for (const name of [...yield * this.#sourceOfTime(paths[0]), ...spellingsOf(paths[0][paths[0].length - 1])]) {
         const inputs = paths.map(path => path.with(-1, name))
         if (inputs.some(path => partAt(this.input, path) !== undefined) || (yield * this.#ignores(inputs))) continue
         if (!(yield * this.#fill(inputs, paths))) for (const path of paths) this.#unfilled.push(path)
@@ -89,6 +89,27 @@ export class StoredForm {
 
   /** Returns whether another output is this one, apart from the parts that differ in each run. */
   * gives (value: unknown): Trials<boolean> { return yield * this.#agrees({ value }) }
+
+  /** Returns the missing field of the input from which a time in the output comes, whatever its name. */
+  * #sourceOfTime (path: Path): Trials<string[]> {
+    const time = timeIn(partAt(this.output, path))
+    if (time === undefined) return []
+    const [asked, watched] = [new Set<string>(), this.#copy()]
+    const note = (name: string | symbol): string | symbol => {
+      if (typeof name === 'string') asked.add(name)
+      return name
+    }
+    const spy = new Proxy({}, { has: (base, name) => note(name) in base, get: (base, name) => Reflect.get(base, note(name)) })
+    for (const [holder] of placesOf(watched, [path])) Object.setPrototypeOf(holder, spy)
+    yield watched
+    for (const name of asked) {
+      for (const toInput of TIME_FORMS) {
+        const tried = yield this.#copy([path.with(-1, name)], () => toInput(time - DAY_MS))
+        if (timeIn(partAt(tried?.value, path)) === time - DAY_MS) return [name]
+      }
+    }
+    return []
+  }
 
   * #ignores (paths: readonly Path[]): Trials<boolean> {
     return yield * this.isSameWith(paths, () => FOREIGN)
@@ -149,17 +170,19 @@ export class StoredForm {
 
 /** Returns, in ms, a time near the present that a value holds as a Date, in ms, in seconds or as ISO text. */
 function timeIn (value: unknown): number | undefined {
-  const times = leavesOf(value).flatMap(([, leaf]) =>
-    typeof leaf === 'number' ? [leaf, 1000 * leaf] : isDate(leaf) ? leaf.getTime() : typeof leaf === 'string' && /^\d{4}-/.test(leaf) ? Date.parse(leaf) : [])
+  const times = leavesOf(value).flatMap(([, leaf]) => {
+    if (typeof leaf === 'number') return [leaf, 1000 * leaf]
+    return isDate(leaf) || (typeof leaf === 'string' && /^\d{4}-/.test(leaf)) ? new Date(leaf).getTime() : []
+  })
   return times.find(ms => ms > Date.now() - 2 * DAY_MS && ms < Date.now() + DAYS_AHEAD * DAY_MS)
 }
 
-const asTime = (format: (ms: number) => unknown) => (value: unknown): unknown => {
-  const ms = isDate(value) ? value.getTime() : timeIn(value)
-  return ms === undefined || Number.isNaN(ms) ? undefined : format(ms)
-}
+const TIME_FORMS: ReadonlyArray<(ms: number) => unknown> = [ms => ms, ms => ms / 1000, ms => new Date(ms).toJSON()]
 /** The inputs that may give a default again. */
-const INPUT_FORMS = [toJson, asTime(ms => ms), asTime(ms => ms / 1000), asTime(ms => new Date(ms).toISOString())]
+const INPUT_FORMS = [toJson, ...TIME_FORMS.map(format => (value: unknown) => {
+  const ms = isDate(value) ? value.getTime() : timeIn(value)
+  return ms === undefined ? undefined : format(ms)
+})]
 
 /** Returns the names that a field of the output may have in the input. */
 const spellingsOf = (name: string): Set<string> => new Set([name, name.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`), `_${name}`])

@@ -2,7 +2,7 @@
  * Carries the change of an update over to the stored value. The function gets the output of the schema, and what it returns unchanged
  * must not be stored: the next read would transform it again. The result counts only if a read gives what the function has returned.
  */
-import { isDate } from '../../base/realms.js'
+import { copyData, isDate } from '../../base/realms.js'
 import { fieldOf, groupBy, isObject, isRecord, partAt, print, setField } from './schema-values.js'
 import { identityOf } from './value-origins.js'
 import type { Fields, Path } from './schema-values.js'
@@ -57,8 +57,8 @@ export class ValueEdit {
     const whole = [{ path, wanted, read, part }]
     if (isRecord(wanted) && isRecord(read)) {
       if (part?.printed === printed && identityOf(wanted) !== identityOf(read)) return whole
-      const isRenamed = part !== undefined && unseenFields(part, wanted).length > 0
-      const removed = [...isRenamed ? part.parts ?? [] : []].filter(([, { input }]) => input === undefined).map(([name]) => name)
+      const isRenamed = unseenFields(part, wanted).length > 0
+      const removed = [...isRenamed ? part?.parts ?? [] : []].filter(([, { input }]) => input === undefined).map(([name]) => name)
       return [...new Set([...Object.keys(wanted).filter(name => wanted[name] !== undefined), ...removed])]
         .flatMap(name => this.#compare(part?.parts?.get(name), fieldOf(wanted, name), fieldOf(read, name), [...path, name]))
     }
@@ -71,7 +71,7 @@ export class ValueEdit {
     return wanted.flatMap((element, i) => this.#compare(olds(element, i), element, reads[i], [...path, String(i)]))
   }
 
-  /** Returns the input for `next`, or undefined to leave it out. `outer` has the objects around it. A cycle is left to the check of the JSON. */
+  /** Returns the input for `next`, or undefined to omit it. `outer` has the objects around it. The check of the JSON finds a cycle. */
   #merge (before: Part | undefined, next: unknown, path: Path, outer: readonly unknown[]): unknown {
     if (outer.includes(next)) return next
     const part = this.origins.of(next, before)
@@ -84,7 +84,8 @@ export class ValueEdit {
     }
     // Parts with hidden data are merged one by one, because equal ones may have changed places.
     if (isUnchanged && like?.hides !== true && !(this.isRewrite && (isContainer || !isObject(next)))) return this.#keep(part.input, path)
-    if (part?.hides === true && (like === undefined ? isContainer || isUnchanged : part.isAssumed && this.isRewrite && part.parts?.size !== 1)) {
+    const isReshaped = like === undefined ? isContainer || isUnchanged : like.isAssumed && this.isRewrite && like.parts?.size !== 1
+    if (part?.hides === true && isReshaped) {
       this.refuse(path, 'the schema has reshaped it, and stored data that it hides would be lost')
     }
     if (!isContainer) return next
@@ -98,8 +99,10 @@ export class ValueEdit {
     // The check of the JSON must see a new instance, because it refuses those with getters.
     const merged = Object.create(like !== undefined && this.origins.isOld(next) ? null : Object.getPrototypeOf(next)) as Fields
     if (like !== undefined) this.#keepUnknown(like.input, path, like)
-    for (const [name, value] of like === undefined ? [] : unseenFields(like, next)) setField(merged, name, this.#keep(value, [...path, name]))
-    for (const [name, value] of Object.entries(next)) setField(merged, name, this.#merge(like?.parts?.get(name), value, [...path, name], within))
+    for (const [name, value] of unseenFields(like, next)) setField(merged, name, this.#keep(value, [...path, name]))
+    for (const [name, value] of Object.entries(next)) {
+      setField(merged, name, this.#merge(like?.parts?.get(name), value, [...path, name], within))
+    }
     return merged
   }
 
@@ -110,7 +113,7 @@ export class ValueEdit {
     for (const [i, element] of (input as unknown[]).entries()) {
       if (isObject(element) ? objects.has(element) : shown.get(print(element))?.pop() !== undefined) continue
       const edit = new ValueEdit(this.origins, false, this.refuse)
-      const whole = edit.restore(structuredClone(edit.#keep(element, [])))
+      const whole = edit.restore(copyData(edit.#keep(element, [])))
       this.#hidden.push([path, holder => { if (Array.isArray(holder)) holder.splice(i, 0, whole) }])
     }
   }
@@ -143,7 +146,8 @@ function elementsOf (list: Part | undefined): (element: unknown, index: number) 
 }
 
 /** Returns the fields of the input that the output lacks, as after a renaming, unless the function has built a new input. */
-function unseenFields ({ input, parts }: Part, next: Fields): Array<[string, unknown]> {
+function unseenFields (old: Part | undefined, next: Fields): Array<[string, unknown]> {
+  const { input, parts } = old ?? {}
   if (parts === undefined) return []
   const unseen = Object.entries(input as Fields).filter(([name]) => !parts.has(name))
   const computed = [...parts].filter(([, part]) => part.input === undefined)

@@ -1,6 +1,6 @@
 /**
- * Tells from which part of the old value the function of an update has made a part of the new one. A copy looks like a new object, so a part
- * with hidden data is followed only on evidence: the same object, the same id or name, or the same field.
+ * Tells from which part of the old value the function of an update has made a part of the new one. A copy looks like a new object, so a
+ * part with hidden data is followed only on evidence: the same object, the same id or name, or the same field.
  */
 import { fieldOf, groupBy, hidesData, isObject, isRecord, partAt, print, setField } from './schema-values.js'
 import type { Fields, Path } from './schema-values.js'
@@ -135,7 +135,8 @@ export class ValueOrigins {
     const part = { input, printed: print(output), identity: identityOf(output), parts, isOpaque, isFallback, isAssumed, hides: false }
     if (isObject(output) && input !== undefined) this.#partOf.set(output, part)
     for (const [name, value] of Object.entries(isParallel ? output as Fields : {})) {
-      if (value !== undefined) parts?.set(name, this.#record(fieldOf(matched ?? input, name), value, this.#rejected.get(input)?.includes(name)))
+      if (value === undefined) continue
+      parts?.set(name, this.#record(fieldOf(matched ?? input, name), value, this.#rejected.get(input)?.includes(name)))
     }
     part.hides = isObject(input) && (parts === undefined
       ? Array.isArray(output) || this.#hasUnknown(input)

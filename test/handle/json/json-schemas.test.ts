@@ -90,6 +90,12 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       expect(await written(z.object({ at: at as never }), {})).toEqual({ at: expect.any(Number) })
     })
 
+    it('fixes a time that the schema renames, but none that it computes', async () => {
+      const renaming = z.object({ gone: z.number().optional(), made: z.number().default(Date.now) }).transform(({ made }) => ({ at: made }))
+      expect(await written(renaming, {})).toEqual({ made: expect.any(Number) })
+      expect(await written(z.object({ gone: z.number().optional() }).transform(() => ({ at: Date.now() })), {})).toEqual({})
+    })
+
     it('takes a Date only if it reads as that Date', async () => {
       const at = new Date(0)
       expect(await written(z.object({ at: z.coerce.date() }), { at })).toEqual({ at: at.toJSON() })
