@@ -149,10 +149,10 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
   /**
    * Replaces a value with the result of `change`, and resolves with the new value. `change` gets undefined if there is no such key. If
    * another write changes the key in between, `change` is called again, so it should have no side effects. If it throws, nothing is
-   * written. The key keeps its ttl or lease. With a schema, the parts that `change` has changed count as input. All others stay as they
+   * written. The key keeps its ttl or lease. With a schema, a read then gives what `change` has returned. Unchanged parts stay as they
    * are stored, and so do the fields that the schema does not know.
    *
-   * @throws InvalidValueError if the change cannot be stored, such as that of a field which a transform computes
+   * @throws InvalidValueError if the change cannot be stored, such as that of a number which each read would transform again
    * @throws ConflictError if other writes came in between `maxAttempts` times
    * @throws UnknownOutcomeError if the response to the write was lost. The change was made once or not at all. The view of a session
    * finds out which
