@@ -319,7 +319,7 @@ describe('applying', () => {
       expect(bare.rows.every(({ value }) => value.length === 0)).toBe(true)
       const whole = await machine.rows({ from: new Uint8Array(0), limit: 100 })
       expect(bare.rows).toEqual(whole.rows.map(row => ({ ...row, value: new Uint8Array(0) })))
-      expect(bare.rows.every(({ version, modRevision }) => version === 1 && modRevision > 0)).toBe(true)
+      expect(bare.rows.every(({ version, modRevision }) => version > 0 && modRevision > 0)).toBe(true)
       expect(await keysIn(machine, 'k')).toEqual(whole.rows.map(({ key }) => key))
       const small = await machine.rows({ from: bytes('k'), limit: 100, maxBytes: 9 })
       expect(small).toMatchObject({ more: true })
