@@ -78,14 +78,14 @@ it('a member that has got a streamed snapshot has its state, and needs no other'
   expect({ snapshotsInstalled, repairs }).toEqual({ snapshotsInstalled: 0, repairs: undefined })
 })
 
-it('backups that were made under the default retention do not keep a node from pruning', async () => {
+it('backups that were made under the former default do not keep a node with a rule from pruning', async () => {
   const to = await temporaryDirectory()
   await cp(pathOf('stream/target'), to, { recursive: true })
   const store = openBackupStore(to)
   const [{ clusterId }] = await store.list()
   // With one more backup of an unknown rule, the node would delete none.
   await addOldBackups(store, NAMESPACE, clusterId, 26)
-  const cluster = await joinShop(await open('stream/sender'), { ...STREAMED, backups: { to, every: '1s' } })
+  const cluster = await joinShop(await open('stream/sender'), { ...STREAMED, backups: { to, every: '1s', keep: 24 } })
   await cluster.set('streamed', 'sent')
   await expect.poll(async () => (await store.list()).length, POLL).toBe(24)
 })
