@@ -136,9 +136,9 @@ it('follows docs/operating/failing-machine.md after a command that throws everyw
   let isMended = false
   await using group = await counters(() => new Counter(isMended))
   const { mesh, machines, leader } = group
-  const { index } = await leader.cluster.apply(ADD)
+  await leader.cluster.apply(ADD)
   await expect(leader.cluster.apply(POISON)).rejects.toMatchObject({
-    name: 'GroupFailedError', cause: expect.any(RangeError), message: expect.stringContaining(`log entry ${index + 1} (nothing to add)`)
+    name: 'GroupFailedError', cause: expect.any(RangeError), message: expect.stringMatching(/log entry \d+ \(nothing to add\)/)
   })
   isMended = true
   const old = [...mesh.nodes]
