@@ -9,7 +9,7 @@ import type { BatchOperation, Row, ScanOptions } from '../../recipes/key-value.j
 
 export const valueOf = (key: Uint8Array): string => `The value of ${showKey(key)}`
 
-/** Sets the fields of a key in a new row or event. If no string stands for the key, only reading `key` throws, so its value can be read. */
+/** Sets the fields of a key in a new row or event. If the key is not UTF-8, reading `key` throws, but the other fields work. */
 export function withKeyFields<T extends object> (fields: T, keyBytes: Uint8Array): Omit<T, 'key'> & JsonKey {
   const key = textOfKey(keyBytes)
   const all = Object.assign(fields, { key, keyBytes }) as Omit<T, 'key'> & JsonKey

@@ -39,12 +39,12 @@ export class ValueEdit {
       const holder = partAt(form.output, path.slice(0, -1))
       if (!isStored && part === undefined && isRecord(holder) && !Object.hasOwn(holder, path[path.length - 1])) isWhole = false
       else if (!isStored || wanted === undefined || isDate(wanted)) refuse(difference)
-      // What has another type than the output, such as the text for a Date, is meant as input.
+      // The function has returned an input on purpose, such as a string where the schema gives a Date. So the read may differ.
       else if (typeOf(wanted) !== typeOf(read)) continue
       else if (isObject(read) || (typeof read !== 'string' && print(read) === part?.printed)) refuse(difference)
       else normalized.push(difference)
     }
-    // A change such as trimming is harmless: it leaves its own result as it is.
+    // The schema may normalize a value, as trimming does. That is harmless if a second run changes nothing more.
     const reads = new Map(normalized.map(({ path, read }) => [path, read]))
     if (reads.size > 0 && !(yield * form.isSameWith([...reads.keys()], path => reads.get(path)))) refuse(normalized[0])
     return { isWhole }
@@ -52,7 +52,7 @@ export class ValueEdit {
 
   #compare (before: Part | undefined, wanted: unknown, read: unknown, path: Path): Difference[] {
     const [part, printed] = [this.origins.of(wanted, before), print(wanted)]
-    // A computed part may follow the changed ones.
+    // A field that the schema computes may change with the fields that the function has changed.
     if (printed === print(read) || (part?.input === undefined && part?.printed === printed && !this.isRewrite)) return []
     const whole = [{ path, wanted, read, part }]
     if (isRecord(wanted) && isRecord(read)) {

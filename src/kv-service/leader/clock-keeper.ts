@@ -46,7 +46,7 @@ interface Leading {
   readonly term: number, readonly times: DueWatcher, readonly shares: DueShares, readonly dates: DateKeeper, tickedAt: number
   /** Set until the downtime is counted. A stamp before that would forfeit it. */
   counting?: Promise<void> | undefined
-  /** Set until what has become due during the downtime is handled too. */
+  /** Set until the downtime is counted, and the entries that became due in it are handled. */
   resuming?: Promise<void> | undefined
 }
 

@@ -7,7 +7,7 @@ import { DueWatcher, TICK_GAP_MS } from './due-watcher.js'
 import type { DueWatcherInit, TimedGroup } from './due-watcher.js'
 import type { MemberId } from '../../raft/types.js'
 
-/** A note is written again when the time of day has moved this far against the replicated clock, in ms. It includes this margin. */
+/** The origin is stored again once it has moved by this many ms. It is stored later by as much, so that no estimate is early. */
 const DRIFT_MS = 250
 /** Two estimates agree if they differ by at most this many ms. */
 const AGREE_MS = 1_000
@@ -65,7 +65,7 @@ export class Downtime {
     return this.#overdueAt === undefined ? undefined : (this.#overdue ??= this.#watchOverdue(this.#overdueAt)).handled
   }
 
-  /** Call it with this member's time of the replicated clock, and the term of the stored time. The last note needs no margin. */
+  /** Stores the origin if it has moved. `term`: the term of the stored time. `isLast`: this member stops, so no margin is added. */
   note ({ term, now }: ClockEstimate, isLast: boolean): void {
     const { clock, group, origin } = this.init
     const margin = isLast ? 0 : DRIFT_MS
@@ -119,7 +119,10 @@ export class Downtime {
   }
 }
 
-/** A later leader may have lost time. So an estimate of another term than the stored one only confirms one of that term. */
+/**
+ * Returns how far a voter's estimate counts. An estimate from an earlier term may be too high, because a later leader may have lost time.
+ * So it counts only if an estimate from `term` agrees with it.
+ */
 function countedLead (lead: Lead | undefined, term: number, all: readonly Lead[]): number {
   if (lead === undefined || lead.term === term) return lead?.ms ?? -Infinity
   const confirmed = all.find(other => other.term === term && Math.abs(other.ms - lead.ms) <= AGREE_MS)

@@ -23,7 +23,7 @@ export async function twinsIn (rows: readonly KvRow[], own: ReadOwn): Promise<Ar
     differFromBirth(here, other) || (isOurs(here) ? isTheirs(other) || isFromMerge(other) : isTheirs(other) && isFromMerge(here))
 }
 
-/** An import may write a key at the revision in its name by chance. The other keys that it wrote under that prefix give it away. */
+/** An import may write a key at the revision in its name by chance. The import's other keys under that prefix show this. */
 function appendedAmong (rows: readonly KvRow[]): (row: KvRow) => boolean {
   const fits = ({ key, createRevision }: KvRow): boolean => parseAppended(key)?.number === createRevision
   const writeOf = ({ key, createRevision }: KvRow): string => `${createRevision} ${byteString(parseAppended(key)?.prefix ?? key)}`

@@ -13,12 +13,12 @@ export interface RetentionOption {
 /** The last byte of the key of a stored retention. It sorts before the entries, so a merge imports it before them. */
 export const RETENTION_ROW = 'a'
 
-/** Stored for Infinity. A process of 0.7.0 then keeps the most that it can. For 0, it would trim by its default. */
+/** The stored form of Infinity. It is a large number and not 0, because 0.7.0 reads 0 as its default, and would trim. */
 export const NO_LIMIT = '999999999999999'
 
 /**
- * Returns undefined if the row is missing, or another program has written something else there. So it does for 0, which versions up
- * to 0.7.0 stored in a log whose handles had no option.
+ * Returns undefined if the row is missing or holds no positive number. Versions up to 0.7.0 stored 0 in a log whose handles had no
+ * option.
  */
 export function decodeRetention (value: Uint8Array | undefined): number | undefined {
   const text = value === undefined || value.length > NO_LIMIT.length ? '' : Buffer.from(value).toString()
