@@ -31,7 +31,7 @@ export type {
 export type {
   AckOptions, ChangeItemOptions, FinishedItems, GetItemOptions, ItemName, KeepSetting, ListFinishedOptions, QueueItemStatus
 } from './recipes/queue/queue.js'
-export type { DropReason } from './machine/kv/commands/kv-types.js'
+export type { DropReason } from './kv/commands/kv-types.js'
 export type { QueueOperation } from './recipes/key-value.js'
 export type { CommandSession, CommandTarget, SessionCommandOptions } from './recipes/command-session.js'
 export type { Recipes } from './recipes/recipes.js'

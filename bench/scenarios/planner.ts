@@ -1,8 +1,8 @@
 /** Measures the planner of pools alone, without nodes: the time and memory of one plan, and the number of plans until the pool is at rest. */
-import { plan } from '../../src/pool/planner.js'
+import { plan } from '../../src/addons/pool/planner.js'
 import { collectGarbage } from '../../test/support/collect-garbage.js'
 import { figure, ms, table } from '../../test/support/table.js'
-import type { PlannedNamespace, PlannedNode } from '../../src/pool/planner.js'
+import type { PlannedNamespace, PlannedNode } from '../../src/addons/pool/planner.js'
 
 export interface PlannerSizes { readonly nodes: number, readonly namespaces: number }
 

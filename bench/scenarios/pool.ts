@@ -2,7 +2,7 @@
  * Takes a pool of real processes through its life: new names, a node that is down, lost, added and drained, and a directory without a
  * majority. Measures each step, and checks the groups and their data. The benchmark and a long test both run it.
  */
-import { TaskLimit } from '../../src/base/async/task-limit.js'
+import { TaskLimit } from '../../src/scheduling/task-limit.js'
 import { figure, ms, percentile, table } from '../../test/support/table.js'
 import { WriteStream } from '../../test/support/write-stream.js'
 import { describeErrors } from '../support/measure.js'

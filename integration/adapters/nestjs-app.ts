@@ -1,10 +1,10 @@
 import { NestFactory } from '@nestjs/core'
 import { onTestFinished } from 'vitest'
-import { RAFTMESH_HANDLE, RaftmeshHealthIndicator, RaftmeshModule } from '../../src/nestjs/index.js'
+import { RAFTMESH_HANDLE, RaftmeshHealthIndicator, RaftmeshModule } from '../../src/addons/nestjs/index.js'
 import { temporaryDirectory } from '../../test/storage/support.js'
 import type { DynamicModule, INestApplicationContext, Provider, Type } from '@nestjs/common'
 import type { Cluster } from '../../src/index.js'
-import type { RaftmeshModuleOptions } from '../../src/nestjs/index.js'
+import type { RaftmeshModuleOptions } from '../../src/addons/nestjs/index.js'
 
 export const member = async (): Promise<RaftmeshModuleOptions> => ({ namespace: '/raft/shop', node: { dataDir: await temporaryDirectory() } })
 

@@ -1,6 +1,6 @@
 // integration/long/nestjs/ has the cases with failures and several processes.
 import { expect, it } from 'vitest'
-import { CronHandler, QueueHandler, RAFTMESH_NODE, RaftmeshHealthIndicator } from '../../src/nestjs/index.js'
+import { CronHandler, QueueHandler, RAFTMESH_NODE, RaftmeshHealthIndicator } from '../../src/addons/nestjs/index.js'
 import { handleOf, healthOf, member, provider, start } from './nestjs-app.js'
 import type { RaftNode } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'

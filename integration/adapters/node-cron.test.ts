@@ -1,7 +1,7 @@
 import cron from 'node-cron'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { ClosedError, UnknownOutcomeError } from '../../src/index.js'
-import { RaftmeshCoordinator } from '../../src/node-cron/index.js'
+import { RaftmeshCoordinator } from '../../src/addons/node-cron/index.js'
 import { testMesh } from '../../src/testing/index.js'
 import type { TestMesh } from '../../src/testing/index.js'
 

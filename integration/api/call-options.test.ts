@@ -4,7 +4,7 @@ import { createNode, InvalidArgumentError, UnavailableError } from '../../src/in
 import { LocalNodes } from '../support/local-nodes.js'
 import { IS_SPAWNED } from '../support/node-kind.js'
 import type { Client, Cluster, RaftNode } from '../../src/index.js'
-import type { NodeContext } from '../../src/node/context/node-context.js'
+import type { NodeContext } from '../../src/member/context/node-context.js'
 
 const NS = '/raft/options'
 let nodes: LocalNodes

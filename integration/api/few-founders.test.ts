@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { clusterIdOf } from '../../src/formation/index.js'
 import { createNode } from '../../src/index.js'
-import { foundersWarning } from '../../src/node/member/membership/founders-warning.js'
+import { foundersWarning } from '../../src/member/membership/founders-warning.js'
 
 it('a node warns of a stored group with fewer founders than it expects, and still gets ready', async () => {
   using emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})

@@ -8,7 +8,7 @@ import { importData } from '../../src/cli/commands/import.js'
 import { createNode, ProtocolVersionError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Parsed } from '../../src/cli/command.js'
-import type { KvHandle } from '../../src/handle/handle.js'
+import type { KvHandle } from '../../src/requests/handle/handle.js'
 import type { Client, Cluster } from '../../src/index.js'
 
 const NS = '/raft/transfer'

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { CompactedError, createNode, NotAuthorizedError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
-import type { KvHandle } from '../../src/handle/handle.js'
+import type { KvHandle } from '../../src/requests/handle/handle.js'
 import type { Client, Cluster, RaftNode } from '../../src/index.js'
 
 const NS = '/raft/lists'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
+import { queueKeys } from '../../src/kv/rules/queue-rows.js'
 import { cluster, http, useOneGateway } from '../support/one-gateway.js'
 
 const NS = '/raft/callers'

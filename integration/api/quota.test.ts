@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { execute, parseCommand } from '../../src/cli/args.js'
-import { serveHttp } from '../../src/gateway/index.js'
+import { serveHttp } from '../../src/addons/gateway/index.js'
 import { InvalidArgumentError, NotAuthorizedError, QuotaExceededError } from '../../src/index.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { LocalNodes } from '../support/local-nodes.js'

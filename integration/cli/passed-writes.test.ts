@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { CommandStreams } from '../../src/net/command-port.js'
+import { CommandStreams } from '../../src/mesh/command-port.js'
 import { RequestLostError } from '../../src/wire/index.js'
 import { POOL, PoolNodes } from '../../test/support/pool-nodes.js'
 import { CLI, run } from '../gateway/gateway-processes.js'

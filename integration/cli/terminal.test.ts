@@ -7,7 +7,7 @@ import { execute, parseCommand } from '../../src/cli/args.js'
 import { errorLines } from '../../src/cli/output.js'
 import { streamOutput } from '../../src/cli/stream-output.js'
 import { createNode, generateEncryptionKey, KeyRing } from '../../src/index.js'
-import { inspectNode } from '../../src/offline/inspect.js'
+import { inspectNode } from '../../src/recovery/offline/inspect.js'
 import type { Parsed } from '../../src/cli/command.js'
 import type { RaftNode } from '../../src/index.js'
 

@@ -2,7 +2,7 @@
 import { tcp } from '@libp2p/tcp'
 import { createNode } from '../../src/index.js'
 import { defer } from '../../src/base/async/deferred.js'
-import { serveHttp } from '../../src/gateway/index.js'
+import { serveHttp } from '../../src/addons/gateway/index.js'
 import { spawnNode } from '../../src/spawn/index.js'
 import { JournaledStore } from '../../src/storage/node/journaled-store.js'
 import { emit, release, serve } from '../../test/support/rpc.js'

@@ -1,4 +1,4 @@
-import { CommandStreams } from '../../src/net/command-port.js'
+import { CommandStreams } from '../../src/mesh/command-port.js'
 
 /** The keys of all increments contain this. */
 export const COUNTER = '/counter of '

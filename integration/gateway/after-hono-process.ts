@@ -7,7 +7,7 @@ import { LocalNodes } from '../support/local-nodes.js'
 import { listen, mounts } from '../support/mounted-gateway.js'
 
 const own = serve({ fetch: () => new Response('mine'), port: 0, hostname: '127.0.0.1' })
-const { gateway } = await import('../../src/gateway/index.js')
+const { gateway } = await import('../../src/addons/gateway/index.js')
 
 const nodes = await LocalNodes.start(['a'])
 await (await nodes.all[0].join('/raft/hono', { bootstrap: { mode: 'force' } })).waitForLeader()

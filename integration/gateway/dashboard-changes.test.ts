@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { serveHttp } from '../../src/gateway/index.js'
+import { serveHttp } from '../../src/addons/gateway/index.js'
 import { hasBrowser, launchBrowser } from '../support/browser.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Browser, Locator, Page } from 'playwright-core'
-import type { HttpServer } from '../../src/gateway/index.js'
+import type { HttpServer } from '../../src/addons/gateway/index.js'
 import type { Cluster } from '../../src/index.js'
 
 const wait = { timeout: 30_000, interval: 20 }

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { gateway } from '../../src/gateway/index.js'
+import { gateway } from '../../src/addons/gateway/index.js'
 import { hasBrowser, launchBrowser } from '../support/browser.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import { listen, mounts, prefixProxy } from '../support/mounted-gateway.js'
-import type { Gateway } from '../../src/gateway/index.js'
+import type { Gateway } from '../../src/addons/gateway/index.js'
 import type { Cluster } from '../../src/index.js'
 import type { TestServer } from '../support/mounted-gateway.js'
 

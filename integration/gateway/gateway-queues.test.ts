@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { u64 } from '../../src/base/codec.js'
-import { BODY_SHAPE } from '../../src/gateway/body.js'
-import { serveHttp } from '../../src/gateway/index.js'
-import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
+import { BODY_SHAPE } from '../../src/addons/gateway/body.js'
+import { serveHttp } from '../../src/addons/gateway/index.js'
+import { queueKeys } from '../../src/kv/rules/queue-rows.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Cluster } from '../../src/index.js'
-import type { HttpServer } from '../../src/gateway/index.js'
+import type { HttpServer } from '../../src/addons/gateway/index.js'
 
 const SECRET = 'the secret of the gateway in this test'
 

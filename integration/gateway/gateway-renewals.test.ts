@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { serveHttp } from '../../src/gateway/index.js'
+import { serveHttp } from '../../src/addons/gateway/index.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { cluster, node, SECRET, useOneGateway } from '../support/one-gateway.js'
 

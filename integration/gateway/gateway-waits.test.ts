@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { OWN_POLLS } from '../../src/handle/long-polls.js'
+import { OWN_POLLS } from '../../src/requests/handle/long-polls.js'
 import { cluster, http, node, useOneGateway } from '../support/one-gateway.js'
 
 useOneGateway('/raft/waits')

@@ -1,9 +1,9 @@
 /** Two lone nodes hand out the same ids over HTTP, and merge. No id of the former group may act on the other group's holder. */
 import { expect, it, vi } from 'vitest'
-import { encode } from '../../src/handle/kv-operations.js'
+import { encode } from '../../src/requests/handle/kv-operations.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
-import type { KvHandle } from '../../src/handle/handle.js'
+import type { KvHandle } from '../../src/requests/handle/handle.js'
 import type { Kind } from '../../test/docs/either-kind.js'
 import type { HttpCaller, Init } from '../support/http-caller.js'
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { recoverGroup } from '../../src/offline/recover.js'
+import { recoverGroup } from '../../src/recovery/offline/recover.js'
 import { Nodes, WAIT } from './kinds.js'
 import type { AnyNode } from './kinds.js'
 import type { Kind } from '../../test/docs/either-kind.js'

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describe, expect, it } from 'vitest'
-import { gateway } from '../../src/gateway/index.js'
+import { gateway } from '../../src/addons/gateway/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { listen } from '../support/mounted-gateway.js'
 import { ALONE, Nodes, SECRET, WAIT } from './kinds.js'

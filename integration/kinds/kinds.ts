@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { gateway } from '../../src/gateway/index.js'
+import { gateway } from '../../src/addons/gateway/index.js'
 import { createNode } from '../../src/index.js'
 import { spawnNode } from '../../src/spawn/index.js'
 import { HttpCaller } from '../support/http-caller.js'

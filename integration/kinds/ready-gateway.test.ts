@@ -1,7 +1,7 @@
 /** Once `/ready` passes, the gateway serves all that its node has joined. */
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { systemClock } from '../../src/base/async/clock.js'
-import { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
+import { ServedNamespaces } from '../../src/addons/gateway/served-namespaces.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
 import type { HttpCaller } from '../support/http-caller.js'

@@ -1,6 +1,6 @@
 /** Calls every route of the gateway on both kinds of node, and compares the responses. */
 import { expect, it, vi } from 'vitest'
-import { endpoints } from '../../src/gateway/endpoints/index.js'
+import { endpoints } from '../../src/addons/gateway/endpoints/index.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { ALONE, Nodes, SECRET, WAIT } from './kinds.js'
 import type { Kind } from '../../test/docs/either-kind.js'

@@ -11,7 +11,7 @@ import { createNode, raft, UnavailableError, UnknownNamespaceError } from '../..
 import { resolveKeyRing } from '../../src/api/options.js'
 import { startNode } from '../../src/create-node.js'
 import { rendezvousDigests } from '../../src/formation/index.js'
-import { nodeRequest } from '../../src/protocol/requests.js'
+import { nodeRequest } from '../../src/requests/protocol/requests.js'
 import { COMMAND_PROTOCOL, TRANSPORT_PROTOCOL } from '../../src/wire/index.js'
 import { runCli } from '../support/cli-process.js'
 import { LocalNodes } from '../support/local-nodes.js'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createNode, StoreCorruptError } from '../../src/index.js'
 import { Heap } from '../support/heap.js'
-import type { RaftService } from '../../src/node/service/raft-service.js'
+import type { RaftService } from '../../src/node/raft-service.js'
 import type { Cluster, JoinOptions, StateMachine } from '../../src/index.js'
 
 const [directory] = process.argv.slice(2)

@@ -8,7 +8,7 @@ import { createLibp2p } from 'libp2p'
 import { expect, vi } from 'vitest'
 import { createNode } from '../../src/index.js'
 import { CommandConnections, CommandServer } from '../../src/wire/index.js'
-import { tunedNoise, tunedYamux } from '../../src/libp2p/tuning.js'
+import { tunedNoise, tunedYamux } from '../../src/mesh/libp2p/tuning.js'
 import type { Cluster, RaftNode } from '../../src/index.js'
 import type { LinkComponents } from '../../src/wire/index.js'
 

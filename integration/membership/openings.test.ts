@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { defer } from '../../src/base/async/deferred.js'
 import { createNode, generateEncryptionKey } from '../../src/index.js'
-import type { RaftService } from '../../src/node/service/raft-service.js'
+import type { RaftService } from '../../src/node/raft-service.js'
 
 type Node = Awaited<ReturnType<typeof createNode>>
 

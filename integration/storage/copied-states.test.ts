@@ -3,12 +3,12 @@ import { buffer } from 'node:stream/consumers'
 import { describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { KvMachine } from '../../src/machine/index.js'
-import { readComparisonNotes } from '../../src/node/member/damage/comparison-notes.js'
+import { readComparisonNotes } from '../../src/member/damage/comparison-notes.js'
 import { form, PATIENCE, start, stop, useDamagedGroup } from './damaged-group.js'
 import { FaultySum } from './faulty-sum.js'
 import type { Member } from './damaged-group.js'
 import type { JoinOptions } from '../../src/index.js'
-import type { OpenGroup } from '../../src/node/member/open-group.js'
+import type { OpenGroup } from '../../src/member/open-group.js'
 
 useDamagedGroup()
 

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { CompactedError, createNode, EncryptionKeyError, StoreIdentityError, StoreInUseError } from '../../src/index.js'
-import { migrateNode } from '../../src/offline/migrate.js'
-import { APP, expected, latin1, LIST, SECRET, useFixtures } from '../../test/offline/format-1.js'
+import { migrateNode } from '../../src/recovery/offline/migrate.js'
+import { APP, expected, latin1, LIST, SECRET, useFixtures } from '../../test/recovery/offline/format-1.js'
 import type { Cluster, Command, JoinOptions, RaftNode, StateMachine } from '../../src/index.js'
-import type { ExpectedKv, TextRow } from '../../test/offline/format-1.js'
+import type { ExpectedKv, TextRow } from '../../test/recovery/offline/format-1.js'
 
 const fixtures = useFixtures()
 const { key: encryptionKey, single, three } = expected

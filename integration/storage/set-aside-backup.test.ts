@@ -6,7 +6,7 @@ import { openBackup } from '../../src/backup/backup-file.js'
 import { execute, parseCommand } from '../../src/cli/args.js'
 import { errorText } from '../../src/cli/output.js'
 import { createNode, generateEncryptionKey, KeyRing } from '../../src/index.js'
-import { recoverGroup } from '../../src/offline/recover.js'
+import { recoverGroup } from '../../src/recovery/offline/recover.js'
 import { collect, stream, text } from '../../test/storage/support.js'
 import type { Cluster, Command, JoinOptions, RaftNode, StateMachine } from '../../src/index.js'
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll } from 'vitest'
-import { serveHttp } from '../../src/gateway/index.js'
+import { serveHttp } from '../../src/addons/gateway/index.js'
 import { HttpCaller } from './http-caller.js'
 import { LocalNodes } from './local-nodes.js'
 import type { Cluster, JoinOptions, RaftNode } from '../../src/index.js'
-import type { HttpServer } from '../../src/gateway/index.js'
+import type { HttpServer } from '../../src/addons/gateway/index.js'
 
 export const SECRET = 'the secret of the gateway in this test'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { expect, vi } from 'vitest'
 import { createNode, KeyRing, restoreGroup } from '../../src/index.js'
-import { recoverGroup } from '../../src/offline/recover.js'
+import { recoverGroup } from '../../src/recovery/offline/recover.js'
 import type { Cluster, JoinOptions, RaftNode } from '../../src/index.js'
 
 export const NS = '/raft/orders'

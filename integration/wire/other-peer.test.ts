@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { isOtherPeer } from '../../src/libp2p/other-peer.js'
+import { isOtherPeer } from '../../src/mesh/libp2p/other-peer.js'
 import { wireNode } from './wire-nodes.js'
 
 describe.each(['stock', 'tuned'] as const)('a failed dial with %s Noise', stack => {

@@ -1,7 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { MembershipError, NotAuthorizedError, UnavailableError } from '../errors.js'
 import { LogLimit, PolicyOp } from '../wire/index.js'
-import { allMembers, peerPart } from '../protocol/group-view.js'
+import { allMembers, peerPart } from '../requests/protocol/group-view.js'
 import { atLeast, bestRole, decodePolicy, denyingRule, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
 import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
 import { RemoteClients } from './remote-clients.js'

@@ -1,16 +1,16 @@
 import { decodeKvCommand, encodeKvCommand } from '../machine/index.js'
-import { leasesAttached } from '../machine/kv/definitions/key-commands.js'
-import { tellUses } from '../machine/kv/definitions/kv-command.js'
-import { operationOf } from '../machine/kv/definitions/operations.js'
-import { queueKeys } from '../machine/kv/rules/queue-rows.js'
-import { toSpan } from '../protocol/spans.js'
+import { leasesAttached } from '../kv/definitions/key-commands.js'
+import { tellUses } from '../kv/definitions/kv-command.js'
+import { operationOf } from '../kv/definitions/operations.js'
+import { queueKeys } from '../kv/rules/queue-rows.js'
+import { toSpan } from '../requests/protocol/spans.js'
 import { semaphorePrefix } from '../recipes/shared/names.js'
-import type { Query } from '../protocol/queries.js'
-import type { Uses } from '../machine/kv/definitions/definition.js'
-import type { Compare, KvCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
+import type { Query } from '../requests/protocol/queries.js'
+import type { Uses } from '../kv/definitions/definition.js'
+import type { Compare, KvCommand, TxnOp } from '../kv/commands/kv-types.js'
 import type { KeySpan } from '../machine/types.js'
 
-export { grantsLease, leasesOf } from '../machine/kv/definitions/kv-command.js'
+export { grantsLease, leasesOf } from '../kv/definitions/kv-command.js'
 
 /** A right that a request needs: to one key, to all keys of a span, to at least one key (`some`), or as `admin` to the whole namespace. */
 export type RequiredRight =

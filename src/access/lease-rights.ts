@@ -1,5 +1,5 @@
 import { TooLargeError } from '../errors.js'
-import { MAX_LEASE_KEYS, MAX_REVOKED_LEASES } from '../machine/kv/commands/kv-types.js'
+import { MAX_LEASE_KEYS, MAX_REVOKED_LEASES } from '../kv/commands/kv-types.js'
 import { EVERYBODY, isToken } from './policy.js'
 import type { Access } from './access.js'
 import type { KvState } from '../machine/types.js'

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { describe } from '../base/arguments.js'
 import { COMMAND_SET, commandSetOf } from '../base/command-set.js'
-import { isGroupOrigin } from '../lineage/origin.js'
+import { isGroupOrigin } from '../recovery/lineage/origin.js'
 import { BackupError, EncryptionKeyError, messageOf } from '../errors.js'
 import { concat, copyOf, equalBytes, hex } from '../base/bytes.js'
 import { openAt, sealAt, SealError } from '../crypto/index.js'
@@ -11,7 +11,7 @@ import { decompress, MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunk
 import { u32 } from '../base/codec.js'
 import { decodeLogBlock, encodeLog, MAX_LOG_BLOCK } from './backup-log.js'
 import { warnOnce } from '../base/warn.js'
-import type { GroupOrigin } from '../lineage/origin.js'
+import type { GroupOrigin } from '../recovery/lineage/origin.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Entry } from '../raft/types.js'
 

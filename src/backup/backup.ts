@@ -1,5 +1,5 @@
 import { RecentAmount } from '../base/recent-amount.js'
-import { decodeKvSnapshot } from '../machine/kv/store/kv-snapshot.js'
+import { decodeKvSnapshot } from '../kv/store/kv-snapshot.js'
 import { decompress } from '../storage/group/chunks.js'
 import { encodeBackup } from './backup-file.js'
 import type { KeyRing } from '../crypto/index.js'

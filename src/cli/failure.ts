@@ -1,4 +1,4 @@
-import { nodeFailure } from '../node/service/node-failure.js'
+import { nodeFailure } from '../node/readiness/node-failure.js'
 import type { Cluster, Raft } from '../api/api.js'
 
 /** Calls `listener` with the error of a namespace that fails. It may have failed already, while `join` loaded its log. */

@@ -1,9 +1,9 @@
 import { fitAdvice } from '../api/advice.js'
 import { escapeLine } from '../base/escape-line.js'
 import { messageOf } from '../errors.js'
-import { ProcessWarnings } from '../node/service/process-warnings.js'
+import { ProcessWarnings } from '../node/reports/process-warnings.js'
 import type { Failure, Log } from '../base/log.js'
-import type { WarningKind } from '../node/service/process-warnings.js'
+import type { WarningKind } from '../node/reports/process-warnings.js'
 
 class CommandWarnings extends ProcessWarnings {
   override emit (kind: WarningKind, message: string): void { super.emit(kind, fitAdvice(message, 'cli')) }

@@ -1,8 +1,8 @@
 import { RaftMeshError } from '../errors.js'
-import { peerTimeout } from '../protocol/requests.js'
+import { peerTimeout } from '../requests/protocol/requests.js'
 import { oneNodeClient } from './one-node-client.js'
 import type { Client } from '../api/api.js'
-import type { CommandPort } from '../protocol/requests.js'
+import type { CommandPort } from '../requests/protocol/requests.js'
 import type { ClientInit, ReachedNode } from './reached-node.js'
 
 /**

@@ -1,7 +1,7 @@
 import { systemClock } from '../base/async/clock.js'
 import { NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError } from '../errors.js'
-import { waitUntil } from '../pool/wait.js'
-import type { WaitOptions } from '../pool/wait.js'
+import { waitUntil } from '../addons/pool/wait.js'
+import type { WaitOptions } from '../addons/pool/wait.js'
 import type { Outstanding, PoolQuestion } from '../wire/index.js'
 import type { ReachedNode } from './reached-node.js'
 

@@ -3,13 +3,13 @@ import { systemClock } from '../base/async/clock.js'
 import { silentLog } from '../base/log.js'
 import { NoLeaderError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { FOR_POOL } from '../api/pool-hooks.js'
-import { PoolAdmin } from '../pool/admin.js'
-import { Directory, SETTINGS } from '../pool/directory.js'
+import { PoolAdmin } from '../addons/pool/admin.js'
+import { Directory, SETTINGS } from '../addons/pool/directory.js'
 import { passedClient } from './passed-client.js'
 import { keyOption } from '../api/protections.js'
 import type { Client } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
-import type { PoolRestorer } from '../pool/restore/restorer.js'
+import type { PoolRestorer } from '../addons/pool/restore/restorer.js'
 import type { ClientInit, ReachedNode } from './reached-node.js'
 
 const POLL_MS = 100
@@ -37,7 +37,7 @@ export async function withPoolRestorer<T> (
   node: ReachedNode, pool: string, init: ClientInit, task: (restorer: PoolRestorer) => Promise<T>
 ): Promise<T> {
   const [{ PoolRestorer }, { poolPorts }] = await Promise.all([
-    import('../pool/restore/restorer.js'), import('../node/service/pool-ports.js')
+    import('../addons/pool/restore/restorer.js'), import('../node/pool-ports.js')
   ])
   return await withPoolAdmin(node, pool, init, async (_admin, caller) => {
     const { libp2p } = await node.guest(init)

@@ -1,8 +1,8 @@
-import { admits } from '../base/async/admission.js'
-import { Convoy } from '../base/async/convoy.js'
-import type { Admission } from '../base/async/admission.js'
+import { admits } from '../scheduling/admission.js'
+import { Convoy } from '../scheduling/upkeep-batcher.js'
+import type { Admission } from '../scheduling/admission.js'
 import type { Clock, Timer } from '../base/async/clock.js'
-import type { Scheduler } from '../base/async/scheduler.js'
+import type { Scheduler } from '../scheduling/scheduler.js'
 
 /** Number of namespaces of a node that form at the same time. */
 const SLOTS: Admission = { least: 8, most: 32 }

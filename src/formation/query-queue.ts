@@ -1,5 +1,5 @@
-import { admits } from '../base/async/admission.js'
-import type { UpkeepDelay } from '../base/async/admission.js'
+import { admits } from '../scheduling/admission.js'
+import type { UpkeepDelay } from '../scheduling/admission.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 
 /** Number of queries that may always run at the same time. Each one opens streams to several peers. */

@@ -4,7 +4,7 @@ import type { Absence, FormationPhase, Gap, PeerSilences } from './pure/core-typ
 import type { EntryPoint } from './pure/entries.js'
 import type { WitnessedPeer } from './pure/witnesses.js'
 import type { Clock } from '../base/async/clock.js'
-import type { TimedShare } from '../base/async/timed-share.js'
+import type { TimedShare } from '../scheduling/timed-share.js'
 import type { Entry, MemberChange, MemberId, RaftStatus } from '../raft/types.js'
 
 /** Bootstrap options with every default filled in. */

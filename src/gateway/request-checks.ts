@@ -1,5 +1,5 @@
-import { HttpError } from './http-errors.js'
-import type { Exchange } from './exchange.js'
+import { HttpError } from '../addons/gateway/http-errors.js'
+import type { Exchange } from '../addons/gateway/exchange.js'
 
 /**
  * Refuses a request whose headers no route can accept.

@@ -1,8 +1,8 @@
 import { MembershipError } from '../errors.js'
-import { decodeKvCommand, encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
+import { decodeKvCommand, encodeKvCommand } from '../kv/definitions/kv-command.js'
 import { isDatedPush, withDelays } from '../machine/kv/definitions/dated-pushes.js'
 import type { Clock } from '../base/async/clock.js'
-import type { TxnCommand } from '../machine/kv/commands/kv-types.js'
+import type { TxnCommand } from '../kv/commands/kv-types.js'
 
 /** Sends a transaction. If a member is too old for the dates of its items, sends it again with delays, by this machine's time of day. */
 export function sendWithDates<T> (txn: TxnCommand, clock: Pick<Clock, 'wall'>, transact: (txn: TxnCommand) => Promise<T>): Promise<T> {

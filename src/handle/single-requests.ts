@@ -1,9 +1,9 @@
-import { Backlog } from './backlog.js'
-import { ONE_UNIT } from '../protocol/write-load.js'
-import type { BacklogContext } from './backlog.js'
-import type { AskOptions } from './handle.js'
-import type { WindowLimits } from '../base/load/work-window.js'
-import type { Load } from '../protocol/write-load.js'
+import { Backlog } from '../requests/handle/backlog.js'
+import { ONE_UNIT } from '../requests/protocol/write-load.js'
+import type { BacklogContext } from '../requests/handle/backlog.js'
+import type { AskOptions } from '../requests/handle/handle.js'
+import type { WindowLimits } from '../scheduling/work-window.js'
+import type { Load } from '../requests/protocol/write-load.js'
 
 /** Puts a {@link Backlog} before calls that are a request each, such as scans. */
 export class SingleRequests {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { systemClock } from '../base/async/clock.js'
-import { STEP_MS } from '../base/async/scheduler.js'
+import { STEP_MS } from '../scheduling/scheduler.js'
 import { machineVersionOf } from '../base/machine-version.js'
 import { decodeConfiguration } from '../raft/configuration.js'
 import { copyOf } from '../base/bytes.js'

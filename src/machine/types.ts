@@ -1,6 +1,6 @@
-import type { Share } from '../base/async/scheduler.js'
+import type { Share } from '../scheduling/scheduler.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
-import type { KvChange, KvRow, QuotaRecord } from './kv/commands/kv-types.js'
+import type { KvChange, KvRow, QuotaRecord } from '../kv/commands/kv-types.js'
 import type { StoreOp, TallyValue } from '../storage/types.js'
 
 /** A committed command, as a state machine gets it. */

@@ -1,4 +1,4 @@
-import type { Contents } from './directory.js'
+import type { Contents } from '../addons/pool/directory.js'
 import type { PoolStatus } from '../api/api.js'
 
 const MAX_LISTED = 100

@@ -1,5 +1,5 @@
 import { mebibytes } from '../base/values.js'
-import type { NodeRecord, Presence } from './directory.js'
+import type { NodeRecord, Presence } from '../addons/pool/directory.js'
 
 /** Returns the alarms for the disk and the copies of one node. `presence` is undefined while the node is down. */
 export function diskAlarms (peer: string, { name = peer, failure }: NodeRecord, presence: Presence | undefined): string[] {

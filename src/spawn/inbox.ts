@@ -1,10 +1,10 @@
 import { Fifo } from '../base/async/fifo.js'
-import { FEW_MESSAGES } from '../base/async/steps.js'
+import { FEW_MESSAGES } from '../scheduling/steps.js'
 import { decode } from './frames.js'
 import { AHEAD, LaneGate } from './lanes.js'
 import type { Frame, Route } from './frames.js'
 import type { Lane } from './lanes.js'
-import type { Share } from '../base/async/scheduler.js'
+import type { Share } from '../scheduling/scheduler.js'
 
 export interface InboxHost<Message> {
   readonly shareOf: (route: Route) => Share

@@ -1,4 +1,4 @@
-import { FairQueue } from '../base/load/fair-queue.js'
+import { FairQueue } from '../scheduling/fair-queue.js'
 import { isMap } from '../base/realms.js'
 import { encode, headerOf } from './frames.js'
 import { AHEAD, LaneGate } from './lanes.js'

@@ -1,7 +1,7 @@
 import { nextTick } from 'node:process'
 import { clearImmediate } from 'node:timers'
 import { realTimers } from '../base/async/clock.js'
-import { Scheduler } from '../base/async/scheduler.js'
+import { Scheduler } from '../scheduling/scheduler.js'
 import { messageOf } from '../errors.js'
 import { FrameReader } from './frames.js'
 import { Inbox } from './inbox.js'
@@ -9,7 +9,7 @@ import { WHOLE_NODE } from './lanes.js'
 import { CONGESTED_BYTES, Outbox } from './outbox.js'
 import type { Route } from './frames.js'
 import type { Lane } from './lanes.js'
-import type { SchedulerClock } from '../base/async/scheduler.js'
+import type { SchedulerClock } from '../scheduling/scheduler.js'
 import type { Socket } from 'node:net'
 
 /** The file descriptor of the pipe in the child. Node's own channel is not used, because `node --watch` and `node:cluster` write to it. */

@@ -2,7 +2,7 @@ import { PipedHandle } from './piped-handle.js'
 import { printAs } from '../base/print-as.js'
 import type { ClientReport } from './protocol.js'
 import type { Client } from '../api/api.js'
-import type { AskOptions } from '../handle/handle.js'
+import type { AskOptions } from '../requests/handle/handle.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** The handle of a client that runs in the child. */

@@ -1,7 +1,7 @@
 import type { Client, Cluster, NodeStats, RaftNode } from '../api/api.js'
 import type { Logger } from '../api/logger.js'
-import type { Starting } from '../handle/pipe-end.js'
-import type { MemberInternals } from '../node/context/internals.js'
+import type { Starting } from '../requests/handle/pipe-end.js'
+import type { MemberInternals } from '../member/context/internals.js'
 
 /** The child tells of changes after this time at the latest, in ms, unless it has hundreds of handles that change. */
 export const REPORT_MS = 250

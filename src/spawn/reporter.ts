@@ -1,5 +1,5 @@
 import { systemClock } from '../base/async/clock.js'
-import { STEP_MS } from '../base/async/scheduler.js'
+import { STEP_MS } from '../scheduling/scheduler.js'
 import { AHEAD } from './lanes.js'
 import { HEARTBEAT_MS, REPORT_MS } from './protocol.js'
 import { isPackedAs, packData } from './values.js'

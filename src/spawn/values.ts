@@ -7,7 +7,7 @@ import { copyOf } from '../base/bytes.js'
 import { isBytes, isMap } from '../base/realms.js'
 import * as errors from '../errors.js'
 import * as requestErrors from '../base/request-errors.js'
-import * as retries from '../protocol/retry.js'
+import * as retries from '../requests/protocol/retry.js'
 
 /** A value that the structured clone keeps as it is, and that nobody changes any more. It is neither searched nor copied. */
 export class Plain<T> { constructor (readonly value: T) {} }

@@ -1,6 +1,6 @@
 import { printAs } from '../base/print-as.js'
 import { ClosedError, UnknownNamespaceError } from '../errors.js'
-import { TaskLimit } from '../base/async/task-limit.js'
+import { TaskLimit } from '../scheduling/task-limit.js'
 import { createNode } from '../create-node.js'
 import { checkTimersRun } from './fake-timers.js'
 import { allFinished } from './wait.js'

@@ -5,7 +5,7 @@ import { emptyPolicy, encodePolicy, setRole } from '../../src/access/policy.js'
 import { scopeAdvice } from '../../src/access/scopes.js'
 import { fitAdvice } from '../../src/api/advice.js'
 import { InvalidArgumentError, UnavailableError } from '../../src/errors.js'
-import { toSpan } from '../../src/protocol/spans.js'
+import { toSpan } from '../../src/requests/protocol/spans.js'
 import { ManualClock } from '../formation/clock.js'
 import type { RoleOptions } from '../../src/api/api.js'
 

@@ -2,7 +2,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from 'vitest'
 import { checkAddress, checkAddresses } from '../../src/api/address.js'
 import { resolveClientOptions } from '../../src/api/options.js'
-import { parseBootstrap } from '../../src/net/bootstrap/bootstrap-dialer.js'
+import { parseBootstrap } from '../../src/mesh/bootstrap/bootstrap-dialer.js'
 
 const PEER = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
 

@@ -6,7 +6,7 @@ import { errorLines } from '../../src/cli/output.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
 import { EncryptionKeyError, MembershipError, RemovedError } from '../../src/errors.js'
 import { HandleClosedError } from '../../src/base/request-errors.js'
-import { describeTemporary, errorResponse } from '../../src/gateway/http-errors.js'
+import { describeTemporary, errorResponse } from '../../src/addons/gateway/http-errors.js'
 import type { JoinOptions } from '../../src/api/api.js'
 
 const root = new URL('../../', import.meta.url)

@@ -3,7 +3,7 @@ import { holdsWrites, meaningOf, RANK, reasonOf } from '../../src/base/failures.
 import * as internal from '../../src/base/request-errors.js'
 import * as errors from '../../src/errors.js'
 import { failureOf, withHint } from '../../src/wire/index.js'
-import { retryRequest } from '../../src/protocol/retry.js'
+import { retryRequest } from '../../src/requests/protocol/retry.js'
 import { ManualClock } from '../formation/clock.js'
 
 const { BusyError, errorFromWire, NoLeaderError, RaftMeshError, SessionExpiredError, UnavailableError, UnknownOutcomeError } = errors

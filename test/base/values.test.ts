@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../src/errors.js'
-import { resolveGatewayOptions } from '../../src/gateway/options.js'
+import { resolveGatewayOptions } from '../../src/addons/gateway/options.js'
 import { newDefinition } from '../../src/recipes/cron/job.js'
 import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
 import { parseDuration, parseNumber, parseSize, parseSwitch, parseTime } from '../../src/base/values.js'

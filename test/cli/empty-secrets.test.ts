@@ -10,7 +10,7 @@ import { httpServerOptions, metricsServerOptions } from '../../src/cli/commands/
 import { keyRing } from '../../src/cli/key-file.js'
 import { readToken } from '../../src/cli/token.js'
 import { RaftMeshError } from '../../src/errors.js'
-import { resolveGatewayOptions } from '../../src/gateway/options.js'
+import { resolveGatewayOptions } from '../../src/addons/gateway/options.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
 import type { Parsed } from '../../src/cli/command.js'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { watchLeaderless } from '../../src/cli/leaderless.js'
-import { withFaults } from '../../src/node/service/node-readiness.js'
+import { withFaults } from '../../src/node/readiness/node-readiness.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import type { Cluster } from '../../src/index.js'
 

@@ -1,14 +1,14 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { newPeer } from '../net/support/dial-world.js'
+import { newPeer } from '../mesh/support/dial-world.js'
 import { parseCommand } from '../../src/cli/args.js'
 import { RemoteNode } from '../../src/cli/remote-node.js'
 import { EncryptionKey, generateEncryptionKey } from '../../src/crypto/index.js'
-import { RelayConnections } from '../../src/net/relay/relay-connections.js'
+import { RelayConnections } from '../../src/mesh/relay/relay-connections.js'
 import { temporaryDirectory } from '../storage/support.js'
 import type { Parsed } from '../../src/cli/command.js'
-import type { RelayContext } from '../../src/net/relay/relay-context.js'
+import type { RelayContext } from '../../src/mesh/relay/relay-context.js'
 
 it('has the key of --key-file for the relay when compact dials through it', async () => {
   const [relay, member] = [await newPeer(), await newPeer()]

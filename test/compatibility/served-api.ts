@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { importBuilt } from './old-version.js'
 import type { Raftmesh } from './old-version.js'
-import type * as gateway from '../../src/gateway/index.js'
-import type { Endpoint } from '../../src/gateway/endpoint.js'
+import type * as gateway from '../../src/addons/gateway/index.js'
+import type { Endpoint } from '../../src/addons/gateway/endpoint.js'
 
 /** Routes that the gateway adds beside its endpoints. Nothing lists them, so they are tried. */
 const OTHER_ROUTES = ['GET /', 'GET /health', 'GET /ready', 'GET /safe-to-stop', 'GET /openapi.json', 'POST /v1/session', 'DELETE /v1/session']

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import * as errors from '../../src/errors.js'
-import { errorResponse } from '../../src/gateway/http-errors.js'
+import { errorResponse } from '../../src/addons/gateway/http-errors.js'
 import { root } from './program.js'
 import { namesIn, page, rowsOf } from './tables.js'
 

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { prometheusMetrics } from '../../src/gateway/metrics.js'
-import { emptyStats } from '../../src/protocol/group-view.js'
-import { poolReading } from '../gateway/pool-reading.js'
-import { someWork, workMetrics } from '../gateway/work-reading.js'
+import { prometheusMetrics } from '../../src/addons/gateway/metrics.js'
+import { emptyStats } from '../../src/requests/protocol/group-view.js'
+import { poolReading } from '../addons/gateway/pool-reading.js'
+import { someWork, workMetrics } from '../addons/gateway/work-reading.js'
 import { root } from './program.js'
 import { namesIn, page, rowsOf } from './tables.js'
-import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
+import type { ServedNamespaces } from '../../src/addons/gateway/served-namespaces.js'
 import type { NodeStats } from '../../src/index.js'
 
 const text = page('reference/metrics.md')

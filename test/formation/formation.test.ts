@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { TimedShare } from '../../src/base/async/timed-share.js'
+import { TimedShare } from '../../src/scheduling/timed-share.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { BusyError, FormationError, InvalidArgumentError, MalformedFrameError, ProtocolVersionError, UnavailableError, UnknownNamespaceError } from '../../src/errors.js'
 import { decodeView, encodeView } from '../../src/formation/codec.js'

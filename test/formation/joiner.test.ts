@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
-import { TaskLimit } from '../../src/base/async/task-limit.js'
+import { TaskLimit } from '../../src/scheduling/task-limit.js'
 import {
   BusyError, EncryptionKeyError, ForeignClusterError, MembershipError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError,
   NotLeaderError, ProtocolVersionError, RemovedError, UnavailableError

@@ -1,5 +1,5 @@
 import type { ManualClock } from './clock.js'
-import type { Scheduler, Share } from '../../src/base/async/scheduler.js'
+import type { Scheduler, Share } from '../../src/scheduling/scheduler.js'
 
 /** A scheduler whose steps all wait for `upkeepDelayMs`. With 0, none waits. */
 export class SlowScheduler implements Pick<Scheduler, 'upkeep' | 'upkeepDelayMs'> {

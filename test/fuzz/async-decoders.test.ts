@@ -3,15 +3,15 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ForeignClusterError, MalformedFrameError, NotAuthorizedError } from '../../src/errors.js'
 import { signJoin, verifyJoin } from '../../src/formation/join-request.js'
-import { decodeKvSnapshot, encodeKvSnapshot } from '../../src/machine/kv/store/kv-snapshot.js'
+import { decodeKvSnapshot, encodeKvSnapshot } from '../../src/kv/store/kv-snapshot.js'
 import { CHUNK_BYTES, compress, decompress } from '../../src/storage/group/chunks.js'
 import { CodecError } from '../../src/base/codec.js'
 import { collect, stream } from '../storage/support.js'
 import { count } from './arbitraries.js'
 import { joined, mutated } from './mutations.js'
 import { attemptAsync, bytesUpTo, expectSame, hex, refused, runs } from './support.js'
-import type { KvItem } from '../../src/machine/kv/store/kv-snapshot.js'
-import type { KvEvent, KvRow } from '../../src/machine/kv/commands/kv-types.js'
+import type { KvItem } from '../../src/kv/store/kv-snapshot.js'
+import type { KvEvent, KvRow } from '../../src/kv/commands/kv-types.js'
 
 const inLists = async function * (items: readonly KvItem[]): AsyncGenerator<KvItem[]> { for (let i = 0; i < items.length; i += 3) yield items.slice(i, i + 3) }
 const kvSnapshot = async (items: readonly KvItem[]): Promise<Uint8Array> => joined(...await collect(encodeKvSnapshot(inLists(items))))

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
-import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
-import { MAX_SESSION_SECRET } from '../../src/machine/kv/commands/kv-types.js'
+import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
+import { MAX_SESSION_SECRET } from '../../src/kv/commands/kv-types.js'
 import { count } from './arbitraries.js'
 import { bytesUpTo } from './support.js'
-import type { Compare, KvChange, KvCommand, KvEvent, KvOp, KvResult, KvRow, QueueCommand, QueueItem, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
+import type { Compare, KvChange, KvCommand, KvEvent, KvOp, KvResult, KvRow, QueueCommand, QueueItem, RefusalReason, TxnOp, TxnOpResult } from '../../src/kv/commands/kv-types.js'
 
 const key = fc.uint8Array({ minLength: 1, maxLength: 20 })
 const value = bytesUpTo(200)

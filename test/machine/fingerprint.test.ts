@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { KvMachine } from '../../src/kv/kv-machine.js'
 import { encodeConfiguration } from '../../src/raft/configuration.js'
 import { FRESH_MARK, MARK } from '../../src/raft/mark.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { NAMESPACE } from '../storage/support.js'
 import { entry, kvPut, ManualTimers, metaAt, noop, randomLog } from './support.js'
-import type { KvMachineOptions } from '../../src/machine/kv/kv-options.js'
+import type { KvMachineOptions } from '../../src/kv/kv-options.js'
 import type { Entry } from '../../src/raft/types.js'
 
 async function open (store = new MemoryOrderedStore(), options: Partial<KvMachineOptions> = {}): Promise<KvMachine> {

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
-import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
+import { KvMachine } from '../../src/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { bytes, settled } from '../storage/support.js'
 import { entry, kvPut, ManualTimers } from './support.js'
-import type { KvMachineOptions } from '../../src/machine/kv/kv-options.js'
-import type { KvChange } from '../../src/machine/kv/commands/kv-types.js'
+import type { KvMachineOptions } from '../../src/kv/kv-options.js'
+import type { KvChange } from '../../src/kv/commands/kv-types.js'
 import type { Entry } from '../../src/raft/types.js'
 
 const MIB = 1 << 20

@@ -1,6 +1,6 @@
-import { FEW_TICKETS, MAX_LISTED_VALUE } from '../../src/machine/kv/rules/wait-queue.js'
+import { FEW_TICKETS, MAX_LISTED_VALUE } from '../../src/kv/rules/wait-queue.js'
 import { byteString } from '../../src/base/bytes.js'
-import type { Compare, KvCommand, KvResult, KvRow, WaitQueueCommand, QuotaExcess, QuotaLimits, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
+import type { Compare, KvCommand, KvResult, KvRow, WaitQueueCommand, QuotaExcess, QuotaLimits, RefusalReason, TxnOp, TxnOpResult } from '../../src/kv/commands/kv-types.js'
 
 interface State {
   rows: Map<string, KvRow>

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { KvMachine } from '../../src/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
-import { decodeBundle, encodeBundle, isBundle } from '../../src/machine/kv/commands/bundle.js'
-import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
+import { decodeBundle, encodeBundle, isBundle } from '../../src/kv/commands/bundle.js'
+import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
 import { bytes, random } from '../storage/support.js'
 import { contents, entry, hex, ManualTimers, metaAt, noop, pieces, stateOf, TestLog } from './support.js'
 import { MemoryKv } from './memory-view.js'
-import type { KvMachineOptions } from '../../src/machine/kv/kv-options.js'
-import type { KvCommand, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
+import type { KvMachineOptions } from '../../src/kv/kv-options.js'
+import type { KvCommand, TxnOp } from '../../src/kv/commands/kv-types.js'
 import type { Entry } from '../../src/raft/types.js'
 
 const all = { from: new Uint8Array(0) }

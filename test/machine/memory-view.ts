@@ -1,13 +1,13 @@
-import { finishSteps } from '../../src/base/async/steps.js'
+import { finishSteps } from '../../src/scheduling/steps.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { decodeKvResult } from '../../src/machine/kv/definitions/kv-result.js'
-import { encodeKvCommand, runEncoded } from '../../src/machine/kv/definitions/kv-command.js'
-import { decodeFloors, FLOORS_KEY, floorsAtUpgrade } from '../../src/machine/kv/rules/key-floors.js'
-import { decodeLease, leaseIdOf } from '../../src/machine/kv/rules/leases.js'
-import { QUOTA_KEY } from '../../src/machine/kv/rules/quota-record.js'
+import { decodeKvResult } from '../../src/kv/definitions/kv-result.js'
+import { encodeKvCommand, runEncoded } from '../../src/kv/definitions/kv-command.js'
+import { decodeFloors, FLOORS_KEY, floorsAtUpgrade } from '../../src/kv/rules/key-floors.js'
+import { decodeLease, leaseIdOf } from '../../src/kv/rules/leases.js'
+import { QUOTA_KEY } from '../../src/kv/rules/quota-record.js'
 import { byteString } from '../../src/base/bytes.js'
-import type { Work } from '../../src/base/async/steps.js'
-import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/machine/kv/commands/kv-types.js'
+import type { Work } from '../../src/scheduling/steps.js'
+import type { KvChange, KvCommand, KvEvent, KvResult, KvRow, RecordTable, View } from '../../src/kv/commands/kv-types.js'
 
 interface Range { readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit: number }
 type Table = 'row' | RecordTable

@@ -1,11 +1,11 @@
 import { prefixEnd } from '../../src/base/bytes.js'
-import { encodeKvCommand, needsTime } from '../../src/machine/kv/definitions/kv-command.js'
-import { queueKeys, sequenceOf } from '../../src/machine/kv/rules/queue-rows.js'
+import { encodeKvCommand, needsTime } from '../../src/kv/definitions/kv-command.js'
+import { queueKeys, sequenceOf } from '../../src/kv/rules/queue-rows.js'
 import { bytes } from '../storage/support.js'
 import { MemoryKv } from './memory-view.js'
 import type { Applied } from './memory-view.js'
-import type { KvCommand, KvResult, KvRow, TakeClaim, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
-import type { ItemTable } from '../../src/machine/kv/commands/queue-codec.js'
+import type { KvCommand, KvResult, KvRow, TakeClaim, TxnOp } from '../../src/kv/commands/kv-types.js'
+import type { ItemTable } from '../../src/kv/commands/queue-codec.js'
 
 export const queue = 'q'
 export const keys = queueKeys(queue)

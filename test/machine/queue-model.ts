@@ -1,5 +1,5 @@
-import { QUEUE_SETTINGS } from '../../src/machine/kv/commands/queue-options.js'
-import type { KvCommand, KvResult, QueueItem, TakeClaim } from '../../src/machine/kv/commands/kv-types.js'
+import { QUEUE_SETTINGS } from '../../src/kv/commands/queue-options.js'
+import type { KvCommand, KvResult, QueueItem, TakeClaim } from '../../src/kv/commands/kv-types.js'
 
 interface ModelItem { state: 'ready' | 'taken' | 'dead', attempts: number, lease: number, readonly id?: Uint8Array, readonly value: Uint8Array }
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
-import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
-import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/wait-queue.js'
+import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
+import { MAX_LISTED_VALUE } from '../../src/kv/rules/wait-queue.js'
 import { ticketKey } from './kv-model.js'
-import type { Compare, KvOp, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
+import type { Compare, KvOp, TxnOp } from '../../src/kv/commands/kv-types.js'
 import type { ModelCommand } from './kv-model.js'
 
 const key = fc.constantFrom('a', 'ab', 'b', 'c', '\0x').map(name => new Uint8Array(Buffer.from(name)))

@@ -1,4 +1,4 @@
-import type { ItemTable } from '../../src/machine/kv/commands/queue-codec.js'
+import type { ItemTable } from '../../src/kv/commands/queue-codec.js'
 
 interface Item { state: ItemTable, attempts: number, lease: number, due: number, failures: number, readonly priority: number }
 

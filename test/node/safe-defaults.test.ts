@@ -2,8 +2,8 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from 'vitest'
 import { createNode } from '../../src/index.js'
 import { InvalidArgumentError } from '../../src/errors.js'
-import { furtherReach } from '../../src/net/local-only.js'
-import { isLoopback } from '../../src/net/peers/addresses.js'
+import { furtherReach } from '../../src/mesh/local-only.js'
+import { isLoopback } from '../../src/mesh/peers/addresses.js'
 
 describe('a node that is not told where to listen', () => {
   it('refuses a bootstrap address on another machine, and names the option', async () => {

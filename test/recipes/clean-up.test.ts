@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { BusyError, LockLostError, NoLeaderError, NotAuthorizedError, UnknownOutcomeError } from '../../src/errors.js'
-import { openSession } from '../../src/handle/session.js'
+import { openSession } from '../../src/requests/handle/session.js'
 import { MAX_CLEAN_UPS, repeatCleanUp, whenCleanedUp } from '../../src/recipes/shared/clean-up.js'
 import { job, led, takes } from './cron/support.js'
 import type { Led } from './cron/support.js'

@@ -2,8 +2,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { pause } from '../../src/base/async/signals.js'
 import { NamespaceDeletedError, NotAuthorizedError, UnavailableError } from '../../src/errors.js'
 import { World } from './support/world.js'
-import type { AskOptions } from '../../src/handle/handle.js'
-import type { Query } from '../../src/protocol/queries.js'
+import type { AskOptions } from '../../src/requests/handle/handle.js'
+import type { Query } from '../../src/requests/protocol/queries.js'
 import type { SimClient } from './support/client.js'
 
 let world: World

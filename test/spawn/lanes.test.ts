@@ -2,7 +2,7 @@
 import { Duplex } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
 import { nextTurn, systemClock } from '../../src/base/async/clock.js'
-import { ROUND_MS, Scheduler } from '../../src/base/async/scheduler.js'
+import { ROUND_MS, Scheduler } from '../../src/scheduling/scheduler.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/key-ring.js'
 import { Calls, PART_ITEMS } from '../../src/spawn/calls.js'
 import { AHEAD, WHOLE_NODE } from '../../src/spawn/lanes.js'

@@ -1,4 +1,4 @@
-import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { KvMachine } from '../../src/kv/kv-machine.js'
 import { KeyRing } from '../../src/crypto/index.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { KvMachine } from '../../src/machine/kv/kv-machine.js'
+import { KvMachine } from '../../src/kv/kv-machine.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { KeyLayout, machinePrefix, nodeKey } from '../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { HttpCaller } from '../../support/http-caller.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 

@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { NotAuthorizedError } from '../../../src/index.js'
-import { IdleConsumers } from '../../../src/kv-service/leader/idle-consumers.js'
+import { IdleConsumers } from '../../../src/kv/leader/idle-consumers.js'
 import { testMesh } from '../../../src/testing/index.js'
 import type { TestMesh } from '../../../src/testing/index.js'
 

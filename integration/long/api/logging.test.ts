@@ -3,7 +3,7 @@ import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createNode, InvalidArgumentError } from '../../../src/index.js'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import type { Cluster, CreateNodeOptions, JoinOptions, Logger, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/logged'

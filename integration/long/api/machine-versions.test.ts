@@ -3,9 +3,9 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it, vi } from 'vitest'
 import { InvalidArgumentError, restoreGroup } from '../../../src/index.js'
-import { recoverGroup } from '../../../src/offline/recover.js'
+import { recoverGroup } from '../../../src/recovery/offline/recover.js'
 import { Account, deposit, start, TOO_OLD } from '../../support/versioned-account.js'
-import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../src/member/namespace-host.js'
 
 describe('versions of a state machine', () => {
   it('begin with the lowest of the founders, and rise only if every member knows the new one now', async () => {

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { createNode, QuotaExceededError, restoreGroup } from '../../../src/index.js'
-import { recoverGroup } from '../../../src/offline/recover.js'
+import { recoverGroup } from '../../../src/recovery/offline/recover.js'
 import { testMesh } from '../../../src/testing/index.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { Cluster, JoinOptions } from '../../../src/index.js'

@@ -10,9 +10,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { programPath } from '../../../test/support/program.js'
 import { percentile } from '../../../test/support/table.js'
 import { createNode } from '../../../src/index.js'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
-import type { HttpServer } from '../../../src/gateway/index.js'
+import type { HttpServer } from '../../../src/addons/gateway/index.js'
 
 const WATCHERS = 1_000
 const WRITES = 100

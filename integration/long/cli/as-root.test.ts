@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process'
 import { chmod, link, mkdir, stat, symlink, writeFile } from 'node:fs/promises'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { DirectoryTarget } from '../../../src/backup/store/directory-target.js'
-import { readPeerId } from '../../../src/offline/node-identity.js'
+import { readPeerId } from '../../../src/recovery/offline/node-identity.js'
 import { keepOwnerOfDatabase } from '../../../src/storage/directory/folder-owner.js'
 import { copyDataDirectory } from '../../../src/storage/index.js'
-import { APP, useFixtures } from '../../../test/offline/format-1.js'
+import { APP, useFixtures } from '../../../test/recovery/offline/format-1.js'
 import { CliNode, runCli } from '../../support/cli-process.js'
 
 const SERVICE = 12_345

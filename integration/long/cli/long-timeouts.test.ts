@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest'
 import { membershipCommands } from '../../../src/cli/commands/membership.js'
-import { checkLeave } from '../../../src/protocol/member-changes.js'
+import { checkLeave } from '../../../src/requests/protocol/member-changes.js'
 import { checkReady } from '../../../src/api/ready-options.js'
-import { checkVerify } from '../../../src/protocol/verification.js'
+import { checkVerify } from '../../../src/requests/protocol/verification.js'
 import type { Context, Parsed } from '../../../src/cli/command.js'
 import type { LeaveOptions, ReadyOptions, VerifyOptions } from '../../../src/api/api.js'
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { describe, expect, it } from 'vitest'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { createNode } from '../../../src/index.js'
 import { spawnNode } from '../../../src/spawn/index.js'
 import { temporaryDirectory } from '../../../test/storage/support.js'

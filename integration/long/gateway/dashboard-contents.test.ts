@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Mesh } from '../../../test/support/mesh.js'
 import { createNode, NoLeaderError, NotAuthorizedError } from '../../../src/index.js'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { hasBrowser, launchBrowser } from '../../support/browser.js'
 
 it.skipIf(!hasBrowser)('the dashboard shows what a namespace without keys holds', async () => {

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { Mesh } from '../../../test/support/mesh.js'
 import { createNode } from '../../../src/index.js'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { cutOffParts, hasBrowser, launchBrowser } from '../../support/browser.js'
 
 const SECRET = 'the secret that the browser types in'

@@ -1,13 +1,13 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { gateway } from '../../../src/gateway/index.js'
+import { gateway } from '../../../src/addons/gateway/index.js'
 import { hasBrowser, launchBrowser } from '../../support/browser.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { Browser, Page } from 'playwright-core'
 import type { AddressInfo } from 'node:net'
 import type { Cluster, RaftNode } from '../../../src/index.js'
-import type { Gateway } from '../../../src/gateway/index.js'
+import type { Gateway } from '../../../src/addons/gateway/index.js'
 
 const NS = '/raft/streams'
 const wait = { timeout: 60_000 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { HttpCaller } from '../../support/http-caller.js'
 import { cluster, http, node, SECRET, useOneGateway } from '../../support/one-gateway.js'
 

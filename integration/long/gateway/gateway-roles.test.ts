@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { endpoints } from '../../../src/gateway/endpoints/index.js'
-import { createToken } from '../../../src/gateway/tokens.js'
+import { endpoints } from '../../../src/addons/gateway/endpoints/index.js'
+import { createToken } from '../../../src/addons/gateway/tokens.js'
 import { cluster, http, node, SECRET, useOneGateway } from '../../support/one-gateway.js'
 import type { Role } from '../../../src/index.js'
 import type { Init } from '../../support/http-caller.js'

@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 
 const post = (path: string, body = '', headers = ''): string => {

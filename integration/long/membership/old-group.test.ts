@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { GONE_ON_MS } from '../../../src/lineage/recovery.js'
+import { GONE_ON_MS } from '../../../src/recovery/lineage/recovery.js'
 import { eventually, expectOrdersWaiting, listen, Site, takeOrders } from '../../support/site.js'
 
 describe.concurrent('an old group that has had a leader for a minute when it meets the recovered one', { timeout: 300_000 }, () => {

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../../src/base/async/deferred.js'
 import { MembershipError, NoLeaderError } from '../../../src/index.js'
-import { MemberAdmin } from '../../../src/node/member/requests/member-admin.js'
+import { MemberAdmin } from '../../../src/requests/member/member-admin.js'
 import { KINDS } from '../../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from '../../kinds/kinds.js'
 import type { Cluster } from '../../../src/index.js'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { LocalNode } from '../../../src/cli/local-node.js'
 import { createNode, ForeignClusterError } from '../../../src/index.js'
-import { recoverGroup } from '../../../src/offline/recover.js'
+import { recoverGroup } from '../../../src/recovery/offline/recover.js'
 import type { Client, JoinOptions, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/orders'

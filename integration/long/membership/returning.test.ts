@@ -3,11 +3,11 @@ import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { launchCli, runCli } from '../../support/cli-process.js'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { createNode, generateEncryptionKey } from '../../../src/index.js'
 import { closeAfterTest, temporaryDirectory } from '../../../test/storage/support.js'
 import type { Cluster, JoinOptions, RaftNode } from '../../../src/index.js'
-import type { RaftService } from '../../../src/node/service/raft-service.js'
+import type { RaftService } from '../../../src/node/raft-service.js'
 
 const NS = '/raft/returning'
 const TIMEOUT = 180_000

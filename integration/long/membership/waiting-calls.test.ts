@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { createNode } from '../../../src/index.js'
 import { Mesh } from '../../../test/support/mesh.js'
 import type { NodeProcess } from '../../../test/support/node.js'

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { serveHttp } from '../../../src/gateway/index.js'
+import { serveHttp } from '../../../src/addons/gateway/index.js'
 import { createNode } from '../../../src/index.js'
-import { NodeHealth } from '../../../src/node/health/node-health.js'
+import { NodeHealth } from '../../../src/health/node-health.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 
 const NAMESPACE = '/raft/waiting'

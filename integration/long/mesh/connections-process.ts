@@ -4,7 +4,7 @@ import { MINUTE, SECOND } from '../../support/mesh/clock.js'
 import { Group } from '../../support/mesh/groups.js'
 import { Mesh } from '../../support/mesh/mesh.js'
 import { playScenario } from '../../support/mesh/scenario.js'
-import { RELEASE_PROTOCOL } from '../../../src/net/idle-connections.js'
+import { RELEASE_PROTOCOL } from '../../../src/mesh/idle-connections.js'
 import type { MeshNode } from '../../support/mesh/mesh-node.js'
 
 const CHAT = '/test/chat/1.0.0'

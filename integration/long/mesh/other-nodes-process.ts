@@ -3,7 +3,7 @@ import { MINUTE, SECOND } from '../../support/mesh/clock.js'
 import { Mesh } from '../../support/mesh/mesh.js'
 import { playScenario } from '../../support/mesh/scenario.js'
 import { keyOption } from '../../../src/api/protections.js'
-import type { RaftService } from '../../../src/node/service/raft-service.js'
+import type { RaftService } from '../../../src/node/raft-service.js'
 import type { MeshNode } from '../../support/mesh/mesh-node.js'
 
 export interface OtherNodesSettings {

@@ -1,5 +1,5 @@
 // A node founds a second group, because the DHT of its only entry node does not respond.
-import { DHT_PROTOCOL } from '../../../src/net/dht/dht-protocol.js'
+import { DHT_PROTOCOL } from '../../../src/mesh/dht/dht-protocol.js'
 import { MINUTE } from '../../support/mesh/clock.js'
 import { Mesh } from '../../support/mesh/mesh.js'
 import { playScenario } from '../../support/mesh/scenario.js'

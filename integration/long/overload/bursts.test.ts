@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { WHOLE_TURN_WORK } from '../../../src/handle/backlog.js'
+import { WHOLE_TURN_WORK } from '../../../src/requests/handle/backlog.js'
 import { latencyOf } from '../../support/overload/bystander.js'
 import { OverloadGroup } from '../../support/overload/overload-group.js'
 import { BYSTANDER, expectTrueOutcomes, expectUnharmed } from './expectations.js'

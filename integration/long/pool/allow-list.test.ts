@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { createToken } from '../../../src/gateway/tokens.js'
+import { createToken } from '../../../src/addons/gateway/tokens.js'
 import { createNode, NotAuthorizedError } from '../../../src/index.js'
 import type { Client, ClientOptions, Cluster, Pool, RaftNode } from '../../../src/index.js'
 

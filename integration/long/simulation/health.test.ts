@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { describeNode } from '../../../src/net/peers/describe-node.js'
+import { describeNode } from '../../../src/mesh/peers/describe-node.js'
 import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
 import { runStory } from '../../../test/simulation/nodes/everyday/run.js'
 import { IDLE_MS } from '../../../test/simulation/nodes/platform/deployment.js'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, it } from 'vitest'
 import { openNodeStore } from '../../../src/index.js'
-import { GONE_ON_MS } from '../../../src/lineage/recovery.js'
+import { GONE_ON_MS } from '../../../src/recovery/lineage/recovery.js'
 import { storedRow } from '../../storage/damaged-group.js'
 import { eventually, listen, Site, takeOrders } from '../../support/site.js'
 

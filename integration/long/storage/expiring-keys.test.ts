@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { decodeKvResult, encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
-import { withStamp } from '../../../src/kv-service/leader/clock-keeper.js'
-import { HEAD_KEY, NOW_KEY } from '../../../src/machine/kv/rules/clock.js'
-import { MAX_TICK_ENTRIES } from '../../../src/machine/kv/rules/tick.js'
+import { withStamp } from '../../../src/kv/leader/clock-keeper.js'
+import { HEAD_KEY, NOW_KEY } from '../../../src/kv/rules/clock.js'
+import { MAX_TICK_ENTRIES } from '../../../src/kv/rules/tick.js'
 import { entry, keysIn } from '../../../test/machine/support.js'
 import { bytes, diskStore } from '../../../test/storage/support.js'
 import { percentile } from '../../../test/support/table.js'
-import { PendingWrite } from '../../../src/protocol/pending-write.js'
+import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
 import type { KvCommand, KvResult } from '../../../src/machine/index.js'
 
 const KEYS = 1_000_000

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { programPath } from '../../../test/support/program.js'
-import { migrateNode, migrationReport } from '../../../src/offline/migrate.js'
-import { APP, expected, LIST, recordsOf, SECRET, stateOf, useFixtures } from '../../../test/offline/format-1.js'
+import { migrateNode, migrationReport } from '../../../src/recovery/offline/migrate.js'
+import { APP, expected, LIST, recordsOf, SECRET, stateOf, useFixtures } from '../../../test/recovery/offline/format-1.js'
 
 const fixtures = useFixtures()
 

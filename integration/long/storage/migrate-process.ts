@@ -1,7 +1,7 @@
 // Migrates a data directory, and kills itself at one report of progress. Arguments: the options as JSON, and the number of that report.
 import '../../../src/base/polyfill.js'
-import { migrateNode } from '../../../src/offline/migrate.js'
-import type { MigrateOptions } from '../../../src/offline/migrate.js'
+import { migrateNode } from '../../../src/recovery/offline/migrate.js'
+import type { MigrateOptions } from '../../../src/recovery/offline/migrate.js'
 
 let left = Number(process.argv[3])
 await migrateNode({

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { restoreGroup } from '../../../src/index.js'
-import { recoverGroup } from '../../../src/offline/recover.js'
+import { recoverGroup } from '../../../src/recovery/offline/recover.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { Cluster, JoinOptions } from '../../../src/index.js'
 

@@ -6,7 +6,7 @@ import { afterEach, expect, it } from 'vitest'
 import { rendezvousCids } from '../../../src/formation/index.js'
 import { createNode } from '../../../src/index.js'
 import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
-import type { Kad } from '../../../src/libp2p/kad.js'
+import type { Kad } from '../../../src/mesh/libp2p/kad.js'
 import type { KadDHT } from '@libp2p/kad-dht'
 
 const NS = '/raft/orders'

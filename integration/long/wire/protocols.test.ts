@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { generateEncryptionKey, KeyRing } from '../../../src/index.js'
-import { requestConnection } from '../../../src/client/request-connection.js'
+import { requestConnection } from '../../../src/requests/client/request-connection.js'
 import { emptyConfiguration } from '../../../src/raft/configuration.js'
 import { COMMAND_PROTOCOL, Consistency, memberId, namespaceProtocol, namespaceTransportProtocol, TRANSPORT_PROTOCOL } from '../../../src/wire/index.js'
 import { decodeLinkFrame, encodeBatches, encodeHello, encodeOffer } from '../../../src/wire/link/link-frames.js'

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { TaskLimit } from '../../../src/base/async/task-limit.js'
+import { TaskLimit } from '../../../src/scheduling/task-limit.js'
 import { CLIENT, namespaceOf, times } from './application.js'
 import type { Application, NodeKind } from './application.js'
 import type { BatchOperation, JoinOptions, KeyValue, StateMachine } from '../../../src/index.js'

@@ -90,7 +90,7 @@ const methods: OverloadMethods = {
   },
   longestTurn: async () => (turns ??= watchTurns()).longestMs,
   compactHistory: async ({ namespace, revision }) => { await handleOf(namespace).compact(revision) },
-  serveHttp: async () => (await (await import('../../../src/gateway/index.js')).serveHttp(node(), { secret: false })).url
+  serveHttp: async () => (await (await import('../../../src/addons/gateway/index.js')).serveHttp(node(), { secret: false })).url
 }
 
 Object.assign(served, methods)

@@ -3,7 +3,7 @@ import { claimsIn, ORIGIN, overrulingOf, replacedBy, signOf, unusedName } from '
 import { hasClaim, isLiving } from './standing.js'
 import type { Marker } from './markers.js'
 import type { JudgedGroup } from './standing.js'
-import type { GroupOrigin } from '../../lineage/origin.js'
+import type { GroupOrigin } from '../../recovery/lineage/origin.js'
 
 type Groups = readonly JudgedGroup[]
 

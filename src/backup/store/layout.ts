@@ -9,7 +9,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { describe, quote } from '../../base/arguments.js'
-import { isClusterId } from '../../lineage/origin.js'
+import { isClusterId } from '../../recovery/lineage/origin.js'
 import { checkNamespace, isNamespace } from '../../base/namespace.js'
 import { InvalidArgumentError } from '../../errors.js'
 

@@ -1,7 +1,7 @@
 import { LinkedSignal, untilSettled } from './signals.js'
-import { TaskLimit } from './task-limit.js'
+import { TaskLimit } from '../../scheduling/task-limit.js'
 import type { Clock } from './clock.js'
-import type { TaskOrder } from './task-limit.js'
+import type { TaskOrder } from '../../scheduling/task-limit.js'
 
 /** Runs a limited number of tasks at the same time. A task that takes long goes on without its turn, so that it holds up no others. */
 export class Turns {

@@ -7,7 +7,7 @@ import { keyRing } from '../key-file.js'
 import { printProgress, warningLine } from '../output.js'
 import { UsageError } from '../usage-error.js'
 import type { OptionSpec, Parsed, RunContext } from '../command.js'
-import type { SetAsideGroup } from '../../node/restore/set-aside-group.js'
+import type { SetAsideGroup } from '../../recovery/restore/set-aside-group.js'
 
 export const setAsideOptions = {
   'set-aside': { type: 'boolean', help: 'write the data that the stopped node of --data has set aside, with its whole log' },
@@ -38,7 +38,7 @@ export async function backUpSetAside (file: string | undefined, parsed: Parsed, 
   const onBytes = (step: 'read' | 'write', bytes: number): void => {
     show(`${step === 'read' ? 'reading' : 'writing'}, ${bytes.toLocaleString('en-US')} bytes`, { step, bytes })
   }
-  const { setAsideBackup, withSetAside } = await import('../../offline/set-aside-backup.js')
+  const { setAsideBackup, withSetAside } = await import('../../recovery/offline/set-aside-backup.js')
   const options = { keys, incarnation, committedOnly: parsed.flag('committed'), signal, onProgress }
   await withSetAside(dataDir, namespace, options, async group => {
     const { membership: { clusterId, at, reason }, committed, committedRevision, lastIndex, end: { index }, others } = group

@@ -26,7 +26,7 @@ async function runDropData (parsed: Parsed, { output }: RunContext): Promise<num
   checkConfirmed(parsed, 'on this node')
   const [namespace] = parsed.positionals
   const dataDir = await dataDirOf(parsed)
-  await (await import('../../offline/drop-data.js')).dropStoredData(dataDir, namespace)
+  await (await import('../../recovery/offline/drop-data.js')).dropStoredData(dataDir, namespace)
   output.out(parsed.flag('json') ? toJson({ dropped: namespace }) : `${dataDir} has nothing of ${namespace} now`)
   return 0
 }

@@ -6,7 +6,7 @@ import { onClusterFailure } from '../failure.js'
 import { commandLogger } from '../logger.js'
 import { errorText } from '../output.js'
 import { shell } from '../../base/shell.js'
-import type { HttpServer } from '../../gateway/index.js'
+import type { HttpServer } from '../../addons/gateway/index.js'
 import type { Cluster, RaftNode } from '../../api/api.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
@@ -60,7 +60,7 @@ async function runDev (parsed: Parsed, { signal: stop, output }: RunContext): Pr
 
 /** Everything runs on this machine and is thrown away, so the dashboard may also change members. */
 async function serve (node: RaftNode, port: number | undefined): Promise<HttpServer> {
-  const { serveHttp } = await import('../../gateway/index.js')
+  const { serveHttp } = await import('../../addons/gateway/index.js')
   const open = { secret: false, admin: true } as const
   if (port !== undefined) return await serveHttp(node, { ...open, port })
   return await serveHttp(node, { ...open, port: DEFAULT_PORT }).catch(async () => await serveHttp(node, open))

@@ -7,7 +7,7 @@ import { shell } from '../../base/shell.js'
 import { UsageError } from '../usage-error.js'
 import { readBytes, readText, refuseSecretAsPath } from '../input-file.js'
 import type { OptionSpec, Parsed } from '../command.js'
-import type { HttpServerOptions } from '../../gateway/index.js'
+import type { HttpServerOptions } from '../../addons/gateway/index.js'
 
 /** Returns the options of the HTTP server that the command line asks for. Undefined if it asks for none. */
 export async function httpServerOptions (parsed: Parsed, namespaces: readonly string[]): Promise<HttpServerOptions | undefined> {

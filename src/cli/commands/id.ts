@@ -12,7 +12,7 @@ async function printPeerId (parsed: Parsed, { output }: RunContext): Promise<num
 
 /** Returns the peer id of the node that uses a data directory, whether it is running or not. */
 async function peerIdOf (dataDir: string): Promise<string> {
-  const { readPeerId } = await import('../../offline/node-identity.js')
+  const { readPeerId } = await import('../../recovery/offline/node-identity.js')
   try {
     return await readPeerId(dataDir)
   } catch (error) {

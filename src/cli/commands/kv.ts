@@ -1,7 +1,7 @@
 import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { checkJsonShape } from '../../base/json-limits.js'
 import { JsonSource } from '../../base/json-source.js'
-import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
+import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
 import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { keyEntry, keyLine, printData, printLines, table, textField, toJson } from '../output.js'

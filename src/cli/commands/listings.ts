@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/async/clock.js'
-import { TaskLimit } from '../../base/async/task-limit.js'
+import { TaskLimit } from '../../scheduling/task-limit.js'
 import { shell } from '../../base/shell.js'
 import { NotAuthorizedError } from '../../errors.js'
 import { lockState } from '../../recipes/lock/lock-state.js'

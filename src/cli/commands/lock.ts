@@ -1,6 +1,6 @@
 import { LeaseLostError, RaftMeshError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
-import { slowStopMs } from '../../node/service/slow-stop.js'
+import { slowStopMs } from '../../node/stop/slow-stop.js'
 import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'

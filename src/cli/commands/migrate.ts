@@ -12,7 +12,7 @@ import { hideSecrets } from '../../secrets.js'
 import { keyOption } from '../../api/protections.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
-import type { MachineKind, Migrated, MigrationProgress, MigrationReport, NamespaceMigration } from '../../offline/migrate.js'
+import type { MachineKind, Migrated, MigrationProgress, MigrationReport, NamespaceMigration } from '../../recovery/offline/migrate.js'
 
 /** Time between two lines about the same step, in ms. */
 const PROGRESS_MS = 2_000
@@ -20,7 +20,7 @@ const PROGRESS_MS = 2_000
 /** Prints the report of a data directory, or migrates the namespaces of --keep and --follow. Returns the exit code. */
 async function runMigrate (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const dataDir = await dataDirOf(parsed)
-  const { migrateNode, migrationReport } = await import('../../offline/migrate.js')
+  const { migrateNode, migrationReport } = await import('../../recovery/offline/migrate.js')
   const keep = parsed.list('keep')
   const follow = followed(parsed)
   const json = parsed.flag('json')
@@ -67,7 +67,7 @@ async function readReport (path: string): Promise<MigrationReport> {
     const options = hideSecrets(text) === text ? { cause } : {}
     throw new InvalidArgumentError(`The report ${path} is not JSON: ${advice}, and add nothing to it`, options)
   }
-  const { checkReport } = await import('../../offline/migration/report.js')
+  const { checkReport } = await import('../../recovery/offline/migration/report.js')
   return checkReport(value, `The file ${path}`)
 }
 

@@ -6,12 +6,12 @@ import { printLines, table, toJson } from '../output.js'
 import { stopped } from '../shared-options.js'
 import { shell } from '../../base/shell.js'
 import type { Command, Parsed, RunContext } from '../command.js'
-import type { NamespaceReport } from '../../offline/inspect.js'
-import type { RecoveryFacts } from '../../offline/recover.js'
+import type { NamespaceReport } from '../../recovery/offline/inspect.js'
+import type { RecoveryFacts } from '../../recovery/offline/recover.js'
 
 async function runInspect (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const dataDir = await dataDirOf(parsed)
-  const { inspectNode } = await import('../../offline/inspect.js')
+  const { inspectNode } = await import('../../recovery/offline/inspect.js')
   const report = await inspectNode({ dataDir, keys: await keyRing(parsed), signal })
   const isDamaged = report.groups.some(group => 'problem' in group)
   if (parsed.flag('json')) output.out(toJson(report))
@@ -26,7 +26,7 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
   const dataDir = await dataDirOf(parsed)
   const [namespace] = parsed.positionals
   checkNamespace(namespace)
-  const { recoverGroup } = await import('../../offline/recover.js')
+  const { recoverGroup } = await import('../../recovery/offline/recover.js')
   const confirm = async (facts: RecoveryFacts): Promise<boolean> => {
     for (const line of recoveryWarning(namespace, facts)) output.err(line)
     return await isTyped(facts.clusterId, signal)

@@ -6,7 +6,7 @@ import { reachNode, requestTimeout } from '../reach.js'
 import { eachRequest, reach, rights } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import type { PoolAdopted, PoolAdoptOptions, PoolAdoptProgress, PoolRestoreResult } from '../../api/api.js'
-import type { PoolRestorer } from '../../pool/restore/restorer.js'
+import type { PoolRestorer } from '../../addons/pool/restore/restorer.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 
 /** Shortest time between two lines about the bytes that were sent, in ms. */

@@ -7,7 +7,7 @@ import { stopped } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import { keyOption } from '../../api/protections.js'
 import { shell } from '../../base/shell.js'
-import type { Restored } from '../../offline/restore.js'
+import type { Restored } from '../../recovery/offline/restore.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 
 type Restore = (source: AsyncIterable<Uint8Array>) => Promise<Restored>
@@ -19,7 +19,7 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
   const namespace = parsed.text('namespace')
   if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')
   checkNamespace(namespace)
-  const { restoreGroup } = await import('../../offline/restore.js')
+  const { restoreGroup } = await import('../../recovery/offline/restore.js')
   const { closing } = await import('../../backup/store/verify.js')
   const options = { dataDir, namespace, ...keyOption(await keyRing(parsed)), signal }
   const restore: Restore = async source => await closing(source, async pieces => await restoreGroup(pieces, options))

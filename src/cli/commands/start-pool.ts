@@ -56,7 +56,7 @@ export async function poolOptionsOf (parsed: Parsed, join: JoinOptions): Promise
     directory: { bootstrap, ...admission && { admission }, preset, timeouts, clusterId: parsed.text('pool-cluster') },
     namespaces: { preset, timeouts, snapshots }
   }
-  const { resolvePoolOptions } = await import('../../pool/options.js')
+  const { resolvePoolOptions } = await import('../../addons/pool/options.js')
   resolvePoolOptions(options, true)
   return options
 }

@@ -1,6 +1,6 @@
 import { describe } from '../../base/arguments.js'
 import { tuneHeap } from '../../base/memory/tune-heap.js'
-import { splitWarning } from '../../node/member/membership/split-warning.js'
+import { splitWarning } from '../../member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
 import { ConflictError, InvalidArgumentError, NamespaceDeletedError } from '../../errors.js'
 import { FORMS, parseSize } from '../../base/values.js'
@@ -21,12 +21,12 @@ import { systemClock } from '../../base/async/clock.js'
 import { shell } from '../../base/shell.js'
 import { fitAdvice } from '../../api/advice.js'
 import { hideSecretsInLog } from '../../secrets.js'
-import { checkLocalOnly, furtherReach } from '../../net/local-only.js'
+import { checkLocalOnly, furtherReach } from '../../mesh/local-only.js'
 import { keyOption } from '../../api/protections.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
-import type * as NodeDescriptions from '../../net/peers/describe-node.js'
+import type * as NodeDescriptions from '../../mesh/peers/describe-node.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 const ONLY_THIS = 'For that one start, give no other --namespace'
@@ -61,7 +61,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const connections = parsed.number('max-connections')
   const listen = parsed.list('listen')
   const announce = parsed.list('announce')
-  const { parseBootstrap } = await import('../../net/bootstrap/bootstrap-dialer.js')
+  const { parseBootstrap } = await import('../../mesh/bootstrap/bootstrap-dialer.js')
   const bootstrap = parseBootstrap(parsed.list('join'))
   const mdns = parsed.flag('mdns')
   await checkListen(bootstrap, listen, mdns)
@@ -74,7 +74,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   }
   const operatorToken = await readToken(parsed)
   for (const message of await listenWarnings(listen)) output.err(warningLine(message, parsed.flag('json')))
-  const names = await import('../../net/peers/describe-node.js')
+  const names = await import('../../mesh/peers/describe-node.js')
   const { createNode } = await import('../../create-node.js')
   await using node = await createNode({
     logger: commandLogger('outage'),
@@ -100,7 +100,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     tell('relay', { hasKey }, () => [`  relay for ${hasKey ? 'nodes that have the key' : 'all nodes'}`])
   }
   // Before the namespaces are joined, so that /ready can tell that they are not.
-  await using web = http === undefined ? undefined : await (await import('../../gateway/index.js')).serveHttp(node, http)
+  await using web = http === undefined ? undefined : await (await import('../../addons/gateway/index.js')).serveHttp(node, http)
   if (web !== undefined) {
     const offer = http?.secret === undefined ? 'probes (the HTTP API needs --secret-file or --no-secret)' : 'HTTP API and dashboard'
     tell('http', { url: web.url }, () => [`  ${offer} at ${web.url}`])
@@ -184,7 +184,7 @@ async function checkListen (join: readonly Multiaddr[], listen: readonly string[
     throw new UsageError('--mdns finds nodes on other machines, which cannot reach this one, ' +
       'because it listens only on loopback: add --listen, such as --listen /ip4/0.0.0.0/tcp/4001', 'start')
   }
-  const { isLoopback } = await import('../../net/peers/addresses.js')
+  const { isLoopback } = await import('../../mesh/peers/addresses.js')
   const elsewhere = listen.length > 0 ? undefined : join.find(address => !isLoopback(address))
   if (elsewhere === undefined) return
   throw new UsageError(`${elsewhere.toString()} is on another machine, whose nodes cannot reach this one, ` +

@@ -1,7 +1,7 @@
 import { Fifo } from '../../base/async/fifo.js'
 import { asError } from '../../errors.js'
 import { isMark } from '../../raft/mark.js'
-import type { Share } from '../../base/async/scheduler.js'
+import type { Share } from '../../scheduling/scheduler.js'
 import type { HostedMachine } from '../../machine/types.js'
 import type { Entry } from '../../raft/types.js'
 

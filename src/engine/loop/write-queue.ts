@@ -1,5 +1,5 @@
 import { asError } from '../../errors.js'
-import { FairQueue } from '../../base/load/fair-queue.js'
+import { FairQueue } from '../../scheduling/fair-queue.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreOp } from '../../storage/types.js'
 import type { DurableWrite, PendingWrites } from './pending-writes.js'

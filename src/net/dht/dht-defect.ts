@@ -1,5 +1,5 @@
-import type { RaftComponents } from '../peers/raft-components.js'
-import type { Kad } from '../../libp2p/kad.js'
+import type { RaftComponents } from '../../mesh/peers/raft-components.js'
+import type { Kad } from '../../mesh/libp2p/kad.js'
 
 /** Says why the DHT that a program has configured cannot connect this node's namespaces, and what helps. Undefined if it can. */
 export function dhtDefect (kad: Kad, { peerId, addressManager }: Pick<RaftComponents, 'addressManager' | 'peerId'>): string | undefined {

@@ -1,5 +1,5 @@
-import { bytesReceived } from '../../libp2p/bytes-received.js'
-import { probe } from './probe.js'
+import { bytesReceived } from '../../mesh/libp2p/bytes-received.js'
+import { probe } from '../../mesh/peers/probe.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Connection } from '@libp2p/interface'
 

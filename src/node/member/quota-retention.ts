@@ -2,7 +2,7 @@ import { defaultGroupLimits } from '../../engine/index.js'
 import { quotaBudget } from '../../machine/index.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { Retention } from '../../engine/index.js'
-import type { QuotaRecord } from '../../machine/kv/commands/kv-types.js'
+import type { QuotaRecord } from '../../kv/commands/kv-types.js'
 
 /** The log gets a checkpoint when it has grown by this many budgets, which is the ratio of the usual limits. */
 const LOG_BUDGETS = 4

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../base/bytes.js'
 import { Reader, Writer } from '../../base/codec.js'
 import { decodeStored } from '../../storage/index.js'
-import type { ClockOrigin } from '../../kv-service/leader/downtime.js'
+import type { ClockOrigin } from '../../kv/leader/downtime.js'
 import type { GroupStorage, StoreOp } from '../../storage/index.js'
 
 const NAME = 'clock-origin'

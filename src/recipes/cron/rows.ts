@@ -8,7 +8,7 @@
  *
  * Numbers have 16 digits, so that keys sort by number.
  */
-import { CRON_ROOT } from '../../machine/kv/commands/kv-types.js'
+import { CRON_ROOT } from '../../kv/commands/kv-types.js'
 import { isProgress, isTime, readDefinition } from './job.js'
 import type { Definition, JobProgress, Run, RunState } from './types.js'
 import type { Row } from '../key-value.js'

@@ -1,6 +1,6 @@
 import { LeaseNotFoundError, messageOf } from '../../errors.js'
 import { whenAborted } from '../../base/async/signals.js'
-import { TaskLimit } from '../../base/async/task-limit.js'
+import { TaskLimit } from '../../scheduling/task-limit.js'
 import { revokeSoon } from '../lock/ticket.js'
 import { keyInGroup } from '../shared/granting-group.js'
 import { retryTransient } from '../shared/waiting.js'

@@ -1,6 +1,6 @@
 import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
 import { ownPrefix } from '../shared/names.js'
-import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { KvRow } from '../../kv/commands/kv-types.js'
 import type { KeyValue } from '../key-value.js'
 
 type Reader = Pick<KeyValue, 'rows' | 'leases'>

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions } from '../../base/arguments.js'
-import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
+import { MAX_QUEUE_DELAY } from '../../kv/commands/queue-codec.js'
 import { checkWorker } from './queue-failures.js'
 import { ConsumerHandling, MAX_BACKOFF_MS } from './queue-handling.js'
 import { checkVisibility } from './queue-item.js'

@@ -2,7 +2,7 @@ import type { ClaimContext, GrantedLease, OfGroup, OwnLease } from './granting-g
 import type { Grant, GrantContext, KeepOptions } from './late-grant.js'
 import type { KeyValue, LeaseOptions, Page, ScanOptions, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
+import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
 import type { RenewedLease } from './renewals.js'
 import type { RunningWork } from './running-work.js'

@@ -1,5 +1,5 @@
 import { checkDuration } from '../../base/arguments.js'
-import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
+import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../kv/commands/kv-types.js'
 
 const DEFAULT_TTL_MS = 10_000
 

@@ -1,4 +1,4 @@
-import { TaskLimit } from '../../base/async/task-limit.js'
+import { TaskLimit } from '../../scheduling/task-limit.js'
 import type { RecipeContext } from './context.js'
 
 interface Turns<Notes> { readonly limit: TaskLimit, readonly notes: Partial<Notes>, users: number }

@@ -1,8 +1,8 @@
-import { UNLIMITED_SHARE } from '../../base/async/scheduler.js'
-import { TaskLimit } from '../../base/async/task-limit.js'
+import { UNLIMITED_SHARE } from '../../scheduling/scheduler.js'
+import { TaskLimit } from '../../scheduling/task-limit.js'
 import { keyAfter } from '../../base/bytes.js'
 import { isOfLog } from '../keys.js'
-import type { Share } from '../../base/async/scheduler.js'
+import type { Share } from '../../scheduling/scheduler.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { OrderedStore } from '../types.js'
 

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { TaskLimit } from '../../base/async/task-limit.js'
+import { TaskLimit } from '../../scheduling/task-limit.js'
 import { concat, hex, prefixRange } from '../../base/bytes.js'
 import { ClosedError, messageOf } from '../../errors.js'
 import { firstKey } from '../delete-range.js'

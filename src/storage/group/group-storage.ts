@@ -21,7 +21,7 @@ import type {
 } from '../types.js'
 import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../../raft/types.js'
 import type { ResealPace } from '../at-rest/reseal.js'
-import type { Share } from '../../base/async/scheduler.js'
+import type { Share } from '../../scheduling/scheduler.js'
 import type { Log } from '../../base/log.js'
 
 export interface GroupStorageOptions extends ResealPace {

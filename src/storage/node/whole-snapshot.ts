@@ -1,4 +1,4 @@
-import { TaskLimit } from '../../base/async/task-limit.js'
+import { TaskLimit } from '../../scheduling/task-limit.js'
 import { copyOf, equalBytes, isBefore } from '../../base/bytes.js'
 import { ClosedError } from '../../errors.js'
 import { openIterators } from './level-iterators.js'

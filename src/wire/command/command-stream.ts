@@ -1,6 +1,6 @@
-import { FEW_MESSAGES } from '../../base/async/steps.js'
+import { FEW_MESSAGES } from '../../scheduling/steps.js'
 import { unshared } from '../../base/bytes.js'
-import { SharedLimit } from '../../base/load/shared-limit.js'
+import { SharedLimit } from '../../scheduling/shared-limit.js'
 import {
   BusyError, ClosedError, MalformedFrameError, ProtocolVersionError, RaftMeshError, TooLargeError, UnknownOutcomeError, asError
 } from '../../errors.js'
@@ -17,7 +17,7 @@ import { RequestTurns } from './request-turns.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Scheduler } from '../../base/async/scheduler.js'
+import type { Scheduler } from '../../scheduling/scheduler.js'
 import type { Envelope, NamespaceKeys, SealRejection } from './command-opener.js'
 import type { BoxRefusal, CommandFrame, Failure, Request, Response, SealedCommands } from './pb/command.js'
 

@@ -1,12 +1,12 @@
 import { asError } from '../../errors.js'
-import { atEndOfTurn } from '../../libp2p/end-of-turn.js'
-import { FairQueue } from '../../base/load/fair-queue.js'
-import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
+import { atEndOfTurn } from '../../mesh/libp2p/end-of-turn.js'
+import { FairQueue } from '../../scheduling/fair-queue.js'
+import { freeWhenEncrypted } from '../../mesh/libp2p/spent-frames.js'
 import { GATHERED_FRAME_BYTES } from '../stream/frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
 import { PacedSender } from '../stream/paced-sender.js'
-import type { Scheduler } from '../../base/async/scheduler.js'
-import type { SharedLimit } from '../../base/load/shared-limit.js'
+import type { Scheduler } from '../../scheduling/scheduler.js'
+import type { SharedLimit } from '../../scheduling/shared-limit.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 
 export interface OutboxInit<T> {

@@ -1,5 +1,5 @@
 import { LazyMap } from '../../base/memory/lazy-collections.js'
-import type { Scheduler } from '../../base/async/scheduler.js'
+import type { Scheduler } from '../../scheduling/scheduler.js'
 
 /** Begins a stream's requests in the turns of their namespaces, because thousands can arrive at once. Each namespace keeps its order. */
 export class RequestTurns {

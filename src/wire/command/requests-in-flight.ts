@@ -1,4 +1,4 @@
-import { SharedLimit } from '../../base/load/shared-limit.js'
+import { SharedLimit } from '../../scheduling/shared-limit.js'
 import { limitFactor } from './commands.js'
 import type { Request } from './pb/command.js'
 

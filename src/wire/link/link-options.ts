@@ -1,6 +1,6 @@
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { Scheduler } from '../../base/async/scheduler.js'
+import type { Scheduler } from '../../scheduling/scheduler.js'
 import type { ComponentLogger, Libp2pEvents, PeerId, PeerStore, TypedEventTarget } from '@libp2p/interface'
 import type { Registrar } from '@libp2p/interface-internal'
 import type { Dialer } from '../stream/dialer.js'

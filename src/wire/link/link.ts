@@ -9,7 +9,7 @@ import type { Lane } from './link-frames.js'
 import type { LinkCounters } from './link-stats.js'
 import type { GroupFrame } from './types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Scheduler } from '../../base/async/scheduler.js'
+import type { Scheduler } from '../../scheduling/scheduler.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 
 export interface LinkTimings {

@@ -1,12 +1,12 @@
 import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, packFrames } from './frames.js'
 import { asError } from '../../errors.js'
-import { pace } from '../../libp2p/send-window.js'
-import { readDirectly } from '../../libp2p/shortcuts.js'
-import { allowWideWindow, roundTripOf } from '../../libp2p/yamux-windows.js'
+import { pace } from '../../mesh/libp2p/send-window.js'
+import { readDirectly } from '../../mesh/libp2p/shortcuts.js'
+import { allowWideWindow, roundTripOf } from '../../mesh/libp2p/yamux-windows.js'
 import { systemClock } from '../../base/async/clock.js'
 import { timeLimit } from '../../base/async/signals.js'
 import type { PartialFrames } from './partial-frames.js'
-import type { SendWindow } from '../../libp2p/send-window.js'
+import type { SendWindow } from '../../mesh/libp2p/send-window.js'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 
 /** Time to send the remaining data after the remote has closed its end. */

@@ -1,5 +1,5 @@
-import { UNLIMITED_SHARE } from '../../base/async/scheduler.js'
-import type { Scheduler, Share } from '../../base/async/scheduler.js'
+import { UNLIMITED_SHARE } from '../../scheduling/scheduler.js'
+import type { Scheduler, Share } from '../../scheduling/scheduler.js'
 
 /** Up to this many bytes are sent at once, because sending them costs less than waiting for a turn. */
 export const UNPACED_BYTES = 16 * 1024

@@ -2,13 +2,13 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { BackupStore } from '../../../src/backup/store/index.js'
 import { rivalryOf } from '../../../src/backup/store/rivalry.js'
-import { newOrigin } from '../../../src/lineage/origin.js'
+import { newOrigin } from '../../../src/recovery/lineage/origin.js'
 import { ConflictError } from '../../../src/errors.js'
 import { Random } from '../../simulation/random.js'
 import { sampleBackup } from './sample-backups.js'
 import type { StoredBackup } from '../../../src/backup/store/index.js'
 import type { Target } from '../../../src/backup/store/target.js'
-import type { GroupOrigin } from '../../../src/lineage/origin.js'
+import type { GroupOrigin } from '../../../src/recovery/lineage/origin.js'
 
 const NS = '/raft/app'
 const DAY = 86_400_000

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { encodeBackup } from '../../../src/backup/backup-file.js'
 import { hex } from '../../../src/base/bytes.js'
 import { CHUNK_BYTES, ChunkTally, compress, sha256 } from '../../../src/storage/group/chunks.js'
-import type { GroupOrigin } from '../../../src/lineage/origin.js'
+import type { GroupOrigin } from '../../../src/recovery/lineage/origin.js'
 import type { KeyRing } from '../../../src/crypto/index.js'
 
 export const [A, B, C] = ['a', 'b', 'c'].map(digit => digit.repeat(64))

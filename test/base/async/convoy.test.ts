@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Convoy } from '../../../src/base/async/convoy.js'
+import { Convoy } from '../../../src/scheduling/upkeep-batcher.js'
 import { ManualClock } from '../../formation/clock.js'
 
 /** Lets `count` join while steps wait. A round of the event loop takes 5 ms. */

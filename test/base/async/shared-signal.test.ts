@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import { expect, it } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
 import { bounded, Deadlines, pause } from '../../../src/base/async/signals.js'
-import { TaskLimit } from '../../../src/base/async/task-limit.js'
+import { TaskLimit } from '../../../src/scheduling/task-limit.js'
 
 const [deadlines, noTurns] = [new Deadlines(systemClock), new TaskLimit(0)]
 const WAITS = {

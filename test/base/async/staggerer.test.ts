@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Staggerer } from '../../../src/base/async/staggerer.js'
+import { Staggerer } from '../../../src/scheduling/pacer.js'
 
 it('gives each caller a turn of its own, and the first one after a pause at once', () => {
   let now = 1_000

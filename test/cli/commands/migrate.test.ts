@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
 import { execute, parseCommand } from '../../../src/cli/args.js'
 import { UsageError } from '../../../src/cli/usage-error.js'
-import { APP, expected, LIST, SECRET, useFixtures } from '../../offline/format-1.js'
+import { APP, expected, LIST, SECRET, useFixtures } from '../../recovery/offline/format-1.js'
 import type { Parsed } from '../../../src/cli/command.js'
 
 const fixtures = useFixtures()

@@ -2,9 +2,9 @@
 import { importBuilt } from '../old-version.js'
 import type { Raftmesh } from '../old-version.js'
 import type { Client, Cluster, RaftNode } from '../../../src/index.js'
-import type * as Gateway from '../../../src/gateway/index.js'
-import type * as Keyv from '../../../src/keyv/index.js'
-import type * as NodeCron from '../../../src/node-cron/index.js'
+import type * as Gateway from '../../../src/addons/gateway/index.js'
+import type * as Keyv from '../../../src/addons/keyv/index.js'
+import type * as NodeCron from '../../../src/addons/node-cron/index.js'
 import type * as Spawn from '../../../src/spawn/index.js'
 import type * as Testing from '../../../src/testing/index.js'
 

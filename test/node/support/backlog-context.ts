@@ -1,5 +1,5 @@
 import type { Clock } from '../../../src/base/async/clock.js'
-import type { BacklogContext } from '../../../src/handle/backlog.js'
+import type { BacklogContext } from '../../../src/requests/handle/backlog.js'
 
 /** The context of an open handle with the default timeout. */
 export function backlogContext (clock: Clock): BacklogContext {

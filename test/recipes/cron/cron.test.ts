@@ -3,7 +3,7 @@ import { CompactedError, ConflictError, InvalidArgumentError, NotFoundError, Too
 import { followRows, scanThenWatch } from '../../../src/recipes/shared/follow-rows.js'
 import { newDefinition } from '../../../src/recipes/cron/job.js'
 import { plan } from '../../../src/recipes/cron/plan.js'
-import { encode, toDeleteRange } from '../../../src/handle/kv-operations.js'
+import { encode, toDeleteRange } from '../../../src/requests/handle/kv-operations.js'
 import { job, led, takes } from './support.js'
 import type { Plan, SeenRun } from '../../../src/recipes/cron/plan.js'
 import type { NewJob, RunState } from '../../../src/recipes/cron/types.js'

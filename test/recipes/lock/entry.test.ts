@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, LockLostError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
-import { FEW_TICKETS, MAX_LISTED_TICKETS } from '../../../src/machine/kv/rules/wait-queue.js'
+import { FEW_TICKETS, MAX_LISTED_TICKETS } from '../../../src/kv/rules/wait-queue.js'
 import { CANCELLED_MS } from '../../../src/recipes/lock/entry.js'
 import { OLD_WAY_MS } from '../../../src/recipes/shared/newer-command.js'
 import { settled } from '../support/pending.js'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { encodeKvCommand } from '../../../src/machine/index.js'
-import { queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
+import { queueKeys } from '../../../src/kv/rules/queue-rows.js'
 import { World } from '../support/world.js'
 import type { KvCommand } from '../../../src/machine/index.js'
 import type { Queue } from '../../../src/recipes/queue/queue.js'

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { MessageBatcher } from '../../../src/engine/group/message-batcher.js'
-import { CommandStreams } from '../../../src/net/command-port.js'
+import { CommandStreams } from '../../../src/mesh/command-port.js'
 import { inMacrotask } from './drain.js'
 import { hostOf, namespace, Triangle } from './triangle.js'
 

@@ -1,8 +1,8 @@
-import { Client } from '../../../src/client/client.js'
-import { PastRows } from '../../../src/machine/kv/rows/past-rows.js'
+import { Client } from '../../../src/requests/client/client.js'
+import { PastRows } from '../../../src/kv/rows/past-rows.js'
 import { KvMachine } from '../../../src/machine/index.js'
-import { BufferedView } from '../../../src/machine/kv/rows/buffered-view.js'
-import { CommandStreams } from '../../../src/net/command-port.js'
+import { BufferedView } from '../../../src/kv/rows/buffered-view.js'
+import { CommandStreams } from '../../../src/mesh/command-port.js'
 
 /** The work of all nodes and clients together. */
 export interface Cost {

@@ -1,5 +1,5 @@
 import { byteString, concat, prefixRange } from '../../../src/base/bytes.js'
-import { decodeMeta, KvKeys } from '../../../src/machine/kv/rows/kv-rows.js'
+import { decodeMeta, KvKeys } from '../../../src/kv/rows/kv-rows.js'
 import type { SimDisk } from './sim-disk.js'
 import type { Random } from '../random.js'
 import type { StoreOp } from '../../../src/storage/index.js'

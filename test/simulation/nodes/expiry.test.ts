@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { ClockKeeper, withStamp } from '../../../src/kv-service/leader/clock-keeper.js'
+import { ClockKeeper, withStamp } from '../../../src/kv/leader/clock-keeper.js'
 import { inMacrotask } from './drain.js'
 import { runNodes } from './run.js'
 import { World } from './world.js'

@@ -1,12 +1,12 @@
 import { resolveClientOptions } from '../../../src/api/options.js'
-import { Client } from '../../../src/client/client.js'
-import { ClientFinder } from '../../../src/client/client-finder.js'
-import { TrackingPace } from '../../../src/client/member-tracker.js'
-import { signOwnJoin } from '../../../src/net/peers/own-join.js'
+import { Client } from '../../../src/requests/client/client.js'
+import { ClientFinder } from '../../../src/requests/client/client-finder.js'
+import { TrackingPace } from '../../../src/requests/client/member-tracker.js'
+import { signOwnJoin } from '../../../src/mesh/peers/own-join.js'
 import type { SimNode } from './sim-node.js'
 import type { ClientOptions } from '../../../src/api/api.js'
-import type { ClientInit } from '../../../src/client/client-init.js'
-import type { NodeContext } from '../../../src/node/context/node-context.js'
+import type { ClientInit } from '../../../src/requests/client/client-init.js'
+import type { NodeContext } from '../../../src/member/context/node-context.js'
 
 /** Creates a client that finds its peers as a real one does. With `guest`, it begins in that group, and does not use its own node. */
 export function findingClient (

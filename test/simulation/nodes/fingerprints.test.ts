@@ -10,7 +10,7 @@ import type { RowDamage } from './damaged-rows.js'
 import type { Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
 import type { KvMachine } from '../../../src/machine/index.js'
-import type { Cluster } from '../../../src/node/member/cluster.js'
+import type { Cluster } from '../../../src/member/cluster.js'
 import type { StoreOp } from '../../../src/storage/index.js'
 
 /** The nemesis does not run. With this fault in the plan, the disks keep the older versions of their rows. */

@@ -2,8 +2,8 @@ import { byteString } from '../../../src/base/bytes.js'
 import { UnavailableError } from '../../../src/errors.js'
 import { eventText, rowText } from './replay.js'
 import type { LogReplay } from './replay.js'
-import type { KvEvent, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
-import type { Cluster } from '../../../src/node/member/cluster.js'
+import type { KvEvent, KvRow } from '../../../src/kv/commands/kv-types.js'
+import type { Cluster } from '../../../src/member/cluster.js'
 
 /** The range includes the keys of recipes. */
 const ALL = { from: Uint8Array.of(0) }

@@ -2,12 +2,12 @@ import { Damage } from './damage.js'
 import { Foreigner } from './foreigner.js'
 import { faultKinds } from './plan.js'
 import { StoreCorruptError } from '../../../src/errors.js'
-import { isMember } from '../../../src/protocol/group-view.js'
+import { isMember } from '../../../src/requests/protocol/group-view.js'
 import type { FaultKind } from './plan.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { Random } from '../random.js'
-import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../src/member/namespace-host.js'
 
 /** Time limit for a removal to reach the log of the removed member, and the interval of the checks. */
 const UNHEARD_MS = 400

@@ -14,7 +14,7 @@ import { Random } from '../random.js'
 import type { FaultKind } from './plan.js'
 import type { SimNode } from './sim-node.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
-import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../src/member/namespace-host.js'
 
 /** Fails when a member has applied more than three entries. */
 class AppliesNoMoreThan extends NodeOracle {

@@ -1,7 +1,7 @@
 import type { Image, Stored } from './image.js'
 import type { LogReplay, Step } from './replay.js'
 import type { SimNode } from './sim-node.js'
-import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../src/member/namespace-host.js'
 import type { Entry } from '../../../src/raft/types.js'
 import type { GroupFrame } from '../../../src/wire/index.js'
 

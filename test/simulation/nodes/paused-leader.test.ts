@@ -3,7 +3,7 @@ import { inMacrotask } from './drain.js'
 import { hostOf, namespace, Triangle } from './triangle.js'
 import { timeLimit } from '../../../src/base/async/signals.js'
 import type { SimNode } from './sim-node.js'
-import type { Cluster } from '../../../src/node/member/cluster.js'
+import type { Cluster } from '../../../src/member/cluster.js'
 
 /** Election timeouts within which a new leader must be known. */
 const TIMEOUTS = 5

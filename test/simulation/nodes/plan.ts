@@ -3,7 +3,7 @@ import { programKinds } from './programs/index.js'
 import type { StepCosts } from './step-costs.js'
 import type { ProgramKind } from './programs/index.js'
 import type { Random } from '../random.js'
-import type { WriteMemoryLimits } from '../../../src/node/context/write-memory.js'
+import type { WriteMemoryLimits } from '../../../src/requests/protocol/write-memory.js'
 
 export interface DiskPlan { readonly writeMs: number, readonly syncMs: number }
 export interface NetworkPlan {

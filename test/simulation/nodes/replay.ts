@@ -1,13 +1,13 @@
 import { crc32 } from 'node:zlib'
-import { decodeBundle, isBundle } from '../../../src/machine/kv/commands/bundle.js'
-import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv/definitions/kv-command.js'
+import { decodeBundle, isBundle } from '../../../src/kv/commands/bundle.js'
+import { decodeKvCommand, KvCommandError } from '../../../src/kv/definitions/kv-command.js'
 import { byteString } from '../../../src/base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../../src/base/command-set.js'
 import { decodeConfiguration } from '../../../src/raft/configuration.js'
 import { Known } from './known.js'
 import { MemoryKv } from '../../machine/memory-view.js'
 import type { Entry } from '../../../src/raft/types.js'
-import type { KvChange, KvCommand, KvEvent, KvRow } from '../../../src/machine/kv/commands/kv-types.js'
+import type { KvChange, KvCommand, KvEvent, KvRow } from '../../../src/kv/commands/kv-types.js'
 import type { Applied } from '../../machine/memory-view.js'
 
 /** A committed command and its effect on the replayed state. */

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { decodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
-import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
-import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
+import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
+import { encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
+import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
-import type { KvCommand } from '../../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand } from '../../../src/kv/commands/kv-types.js'
 import type { Entry } from '../../../src/raft/types.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { FinishedItems } from '../../../src/machine/kv/rules/queue-finished.js'
+import { FinishedItems } from '../../../src/kv/rules/queue-finished.js'
 import { inMacrotask } from './drain.js'
 import { REPORTS } from './programs/reporters.js'
 import { hostOf, namespace, Triangle } from './triangle.js'

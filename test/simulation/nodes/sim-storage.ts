@@ -3,8 +3,8 @@ import { missingFile } from '../../../src/backup/store/target.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { Target } from '../../../src/backup/store/target.js'
-import type { NodeStorage } from '../../../src/node/service/assemble-node.js'
-import type { DataDisk } from '../../../src/node/space/node-space.js'
+import type { NodeStorage } from '../../../src/node/assemble-node.js'
+import type { DataDisk } from '../../../src/health/space/node-space.js'
 
 const RESERVE = 512 << 20
 /** Values of `freeBytes` of a node for each state of its disk. */

@@ -4,7 +4,7 @@ import { failureOf, mayBypass, requestBytes, responseBytes } from '../../../src/
 import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'
 import type { Socket, Sockets } from './sockets.js'
-import type { PeerSockets } from '../../../src/net/command-port.js'
+import type { PeerSockets } from '../../../src/mesh/command-port.js'
 import type { RequestLimits } from '../../../src/wire/command/command-connection.js'
 import type { CommandConnection, RequestBody, Response } from '../../../src/wire/index.js'
 import type { PeerId } from '@libp2p/interface'

@@ -1,5 +1,5 @@
 import { defer } from '../../../src/base/async/deferred.js'
-import { SEGMENT_BYTES } from '../../../src/libp2p/signs-of-life.js'
+import { SEGMENT_BYTES } from '../../../src/mesh/libp2p/signs-of-life.js'
 import type { Life } from './life.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'

@@ -1,7 +1,7 @@
-import { ROUND_MS } from '../../../src/base/async/scheduler.js'
+import { ROUND_MS } from '../../../src/scheduling/scheduler.js'
 import type { Life } from './life.js'
 import type { Random } from '../random.js'
-import type { SchedulerClock } from '../../../src/base/async/scheduler.js'
+import type { SchedulerClock } from '../../../src/scheduling/scheduler.js'
 
 /** The simulated cost of the work that runs between two readings of the scheduler's clock. */
 export interface StepCosts {

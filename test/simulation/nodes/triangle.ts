@@ -3,9 +3,9 @@ import { faultKinds } from './plan.js'
 import { World } from './world.js'
 import type { NamespacePlan, Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
-import type { Client } from '../../../src/client/client.js'
-import type { Cluster } from '../../../src/node/member/cluster.js'
-import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
+import type { Client } from '../../../src/requests/client/client.js'
+import type { Cluster } from '../../../src/member/cluster.js'
+import type { NamespaceHost } from '../../../src/member/namespace-host.js'
 
 const REQUEST_MS = 3_000
 const PATIENCE_MS = 20_000

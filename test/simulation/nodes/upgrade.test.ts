@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
-import { CommandSets } from '../../../src/node/member/membership/command-sets.js'
+import { CommandSets } from '../../../src/member/membership/command-sets.js'
 import { inMacrotask } from './drain.js'
 import { drawPlan, faultKinds } from './plan.js'
 import { World } from './world.js'

@@ -5,7 +5,7 @@ import type { LogReplay } from './replay.js'
 import type { NamespacePlan } from './plan.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
-import type { Cluster } from '../../../src/node/member/cluster.js'
+import type { Cluster } from '../../../src/member/cluster.js'
 
 const text = new TextDecoder()
 const READ_MS = 20_000

@@ -5,7 +5,7 @@ import { nodeOracles, plannedGroupOracles } from './oracles/index.js'
 import type { Stored } from './image.js'
 import type { NodeOracle, OracleWorld } from './oracle.js'
 import type { SimNode } from './sim-node.js'
-import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../src/member/namespace-host.js'
 import type { RecordedBatch } from '../../../src/storage/index.js'
 import type { GroupFrame } from '../../../src/wire/index.js'
 

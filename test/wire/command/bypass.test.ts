@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Deadlines } from '../../../src/base/async/signals.js'
-import { PROBE } from '../../../src/protocol/requests.js'
+import { PROBE } from '../../../src/requests/protocol/requests.js'
 import { CommandConnections } from '../../../src/wire/command/command-connections.js'
 import { decodeCommandFrame, encodeCommandHello } from '../../../src/wire/command/commands.js'
 import { CommandFrame } from '../../../src/wire/command/pb/command.js'

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
-import { Scheduler } from '../../../src/base/async/scheduler.js'
+import { Scheduler } from '../../../src/scheduling/scheduler.js'
 import { BusyError } from '../../../src/errors.js'
 import { CommandConnection } from '../../../src/wire/command/command-connection.js'
 import { CommandStream } from '../../../src/wire/command/command-stream.js'

@@ -5,7 +5,7 @@ import { MINUTE } from '../../../support/mesh/clock.js'
 import type { GossipSub } from '@libp2p/gossipsub'
 import type { Peer, PeerId } from '@libp2p/interface'
 import type { CreateNodeOptions } from '../../../../src/index.js'
-import type { Kad } from '../../../../src/libp2p/kad.js'
+import type { Kad } from '../../../../src/mesh/libp2p/kad.js'
 import type { MeshNode } from '../../../support/mesh/mesh-node.js'
 import type { Mesh } from '../../../support/mesh/mesh.js'
 

@@ -1,5 +1,5 @@
 import { entryQuorum } from '../../../formation/index.js'
-import type { NodeContext } from '../../context/node-context.js'
+import type { NodeContext } from '../../../member/context/node-context.js'
 
 type Node = Pick<NodeContext, 'bootstrap' | 'entryPoints' | 'isStopping' | 'self' | 'silences' | 'warn'>
 

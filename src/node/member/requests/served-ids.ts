@@ -1,4 +1,4 @@
-import { senderOfId } from '../../../protocol/repeated-write.js'
+import { senderOfId } from '../../../requests/protocol/repeated-write.js'
 import type { WriteId } from '../../../wire/index.js'
 
 const MAX_SENDERS = 4_096

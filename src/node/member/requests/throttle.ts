@@ -1,14 +1,14 @@
-import { bulkPauseMs } from '../../../base/load/bulk-pause.js'
-import { WorkQueue } from '../../../base/load/work-queue.js'
+import { bulkPauseMs } from '../../../scheduling/bulk-pause.js'
+import { WorkQueue } from '../../../scheduling/work-queue.js'
 import { BusyError } from '../../../errors.js'
 import { isPlainWrite } from '../../../machine/index.js'
-import { deletesRange, loadOfCommand, loadOfMachineCommand, totalLoad } from '../../../protocol/write-load.js'
+import { deletesRange, loadOfCommand, loadOfMachineCommand, totalLoad } from '../../../requests/protocol/write-load.js'
 import type { Clock } from '../../../base/async/clock.js'
-import type { LoadCounters } from '../../../base/load/work-queue.js'
-import type { WindowLimits } from '../../../base/load/work-window.js'
+import type { LoadCounters } from '../../../scheduling/work-queue.js'
+import type { WindowLimits } from '../../../scheduling/work-window.js'
 import type { GroupHandle } from '../../../engine/index.js'
-import type { PendingWrite } from '../../../protocol/pending-write.js'
-import type { Proposed } from '../../../protocol/proposed.js'
+import type { PendingWrite } from '../../../requests/protocol/pending-write.js'
+import type { Proposed } from '../../../requests/protocol/proposed.js'
 
 /** Work in the log that is not applied yet. Every other write and every linearizable read waits for it. */
 const WINDOW: WindowLimits = { least: 64, first: 512, most: 65_536, delayMs: 80, jitterMs: 75 }

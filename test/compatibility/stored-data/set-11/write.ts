@@ -9,7 +9,7 @@ import { writeContent as writeSet10 } from '../set-10/write.js'
 import { clusterIds, FIXTURES, LOST } from './node.js'
 import type { FixtureSet } from './node.js'
 import type { RaftNode } from '../../../../src/index.js'
-import type * as recovery from '../../../../src/offline/recover.js'
+import type * as recovery from '../../../../src/recovery/offline/recover.js'
 import type { Raftmesh } from '../../old-version.js'
 import type { Host } from '../set-10/node.js'
 

@@ -7,7 +7,7 @@ import { readQueue } from '../set-7/read.js'
 import { SET_12 } from '../set-12/node.js'
 import { until } from '../set-12/write.js'
 import type { Cluster, JoinOptions, RaftNode } from '../../../../src/index.js'
-import type { OpenGroup } from '../../../../src/node/member/open-group.js'
+import type { OpenGroup } from '../../../../src/member/open-group.js'
 import type { Host } from '../set-10/node.js'
 import type { FixtureSet } from '../set-11/node.js'
 

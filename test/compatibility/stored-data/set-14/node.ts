@@ -5,7 +5,7 @@ import { ENCRYPTION_KEY } from '../nodes.js'
 import { toJson } from '../read.js'
 import { SET_13 } from '../set-13/node.js'
 import type { Cluster, Command, JoinOptions, RaftNode, SnapshotMeta } from '../../../../src/index.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 import type { Host } from '../set-10/node.js'
 import type { FixtureSet } from '../set-11/node.js'
 

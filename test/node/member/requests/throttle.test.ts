@@ -3,12 +3,12 @@ import { defer } from '../../../../src/base/async/deferred.js'
 import { BusyError, NotLeaderError } from '../../../../src/errors.js'
 import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
 import { Throttle } from '../../../../src/node/member/requests/throttle.js'
-import { ArrivalOrder } from '../../../../src/node/member/requests/arrival-order.js'
-import { PendingWrite } from '../../../../src/protocol/pending-write.js'
-import { retryRequest } from '../../../../src/protocol/retry.js'
+import { ArrivalOrder } from '../../../../src/requests/member/arrival-order.js'
+import { PendingWrite } from '../../../../src/requests/protocol/pending-write.js'
+import { retryRequest } from '../../../../src/requests/protocol/retry.js'
 import { ManualClock, settle } from '../../support/manual-clock.js'
 import type { GroupHandle } from '../../../../src/engine/index.js'
-import type { TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { TxnOp } from '../../../../src/kv/commands/kv-types.js'
 
 const put = (key = 'k') => ({ type: 'put', key: Buffer.from(key), value: new Uint8Array(1) }) as const
 const puts = (count: number) => encodeBundle(Array(count).fill(encodeKvCommand(put())))

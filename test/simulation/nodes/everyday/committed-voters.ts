@@ -3,7 +3,7 @@ import { peerOf } from '../../../../src/wire/index.js'
 import { hex, NodeOracle } from '../oracle.js'
 import type { SimNode } from '../sim-node.js'
 import type { GroupHandle } from '../../../../src/engine/index.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 import type { Configuration, MemberId } from '../../../../src/raft/types.js'
 
 export interface KnownGroup {

@@ -1,6 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr'
-import { BootstrapDialer } from '../../../../src/net/bootstrap/bootstrap-dialer.js'
-import { ACCEPTED } from '../../../../src/net/bootstrap/bootstrap-target.js'
+import { BootstrapDialer } from '../../../../src/mesh/bootstrap/bootstrap-dialer.js'
+import { ACCEPTED } from '../../../../src/mesh/bootstrap/bootstrap-target.js'
 import { addresses, recordOf } from '../sim-components.js'
 import type { SimNode } from '../sim-node.js'
 import type { EverydayWorld } from './everyday-world.js'

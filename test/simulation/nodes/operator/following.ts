@@ -1,6 +1,6 @@
 import type { SimNode } from '../sim-node.js'
 import type { World } from '../world.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 
 const FOLLOW_MS = 15_000
 

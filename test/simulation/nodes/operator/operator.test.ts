@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { ProcessPauses } from '../../../../src/node/context/process-pauses.js'
-import { GroupUptime } from '../../../../src/node/merge/group-uptime.js'
+import { ProcessPauses } from '../../../../src/health/process-pauses.js'
+import { GroupUptime } from '../../../../src/recovery/merge/group-uptime.js'
 import { inMacrotask } from '../drain.js'
 import { findingClient } from '../finding-client.js'
 import { NAME, OperatorWorld, SETTLE_MS } from './operator-world.js'

@@ -1,7 +1,7 @@
 import { LOOK_MS, short } from './history.js'
 import { runs } from './following.js'
 import type { OperatorWorld } from './operator-world.js'
-import type { Client } from '../../../../src/client/client.js'
+import type { Client } from '../../../../src/requests/client/client.js'
 
 /** A group works for a client once it has had a leader, and the client has reached all its running members, for this long. */
 const WORKS_MS = 5_000

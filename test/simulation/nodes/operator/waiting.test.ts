@@ -1,7 +1,7 @@
 /** Which of two groups waits when they meet, and for how long. */
 import { describe, expect, it } from 'vitest'
 import { problemsOf } from '../../../../src/cli/commands/whole-node.js'
-import { whyUnready } from '../../../../src/node/service/node-readiness.js'
+import { whyUnready } from '../../../../src/node/readiness/node-readiness.js'
 import { inMacrotask } from '../drain.js'
 import { findingClient } from '../finding-client.js'
 import { NAME, OperatorWorld, SETTLE_MS } from './operator-world.js'

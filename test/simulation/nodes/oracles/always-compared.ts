@@ -2,7 +2,7 @@ import { commandSetOf, NEEDED_SETS } from '../../../../src/base/command-set.js'
 import { KvMachine } from '../../../../src/machine/index.js'
 import { NodeOracle } from '../oracle.js'
 import type { SimNode } from '../sim-node.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 
 /** A group that has the command set for fingerprints has one, also after an upgrade, a restore, a recovery, a merge or a move. */
 export class AlwaysCompared extends NodeOracle {

@@ -1,9 +1,9 @@
-import { decodeKvCommand } from '../../../../src/machine/kv/definitions/kv-command.js'
+import { decodeKvCommand } from '../../../../src/kv/definitions/kv-command.js'
 import { commandsOf } from '../replay.js'
 import { ownWrites } from './own-writes.js'
 import { NodeOracle } from '../oracle.js'
 import type { Stored } from '../image.js'
-import type { KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand } from '../../../../src/kv/commands/kv-types.js'
 
 const text = new TextDecoder()
 

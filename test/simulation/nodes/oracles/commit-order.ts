@@ -3,7 +3,7 @@ import type { Image } from '../image.js'
 import type { Life } from '../life.js'
 import type { SimNode } from '../sim-node.js'
 import type { GroupHandle } from '../../../../src/engine/index.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 import type { Entry } from '../../../../src/raft/types.js'
 import type { GroupFrame } from '../../../../src/wire/index.js'
 

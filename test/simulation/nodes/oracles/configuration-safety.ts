@@ -3,7 +3,7 @@ import { hex, NodeOracle } from '../oracle.js'
 import type { Image, Stored } from '../image.js'
 import type { SimNode } from '../sim-node.js'
 import type { GroupHandle } from '../../../../src/engine/index.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 import type { Configuration, Entry } from '../../../../src/raft/types.js'
 import type { GroupFrame } from '../../../../src/wire/index.js'
 

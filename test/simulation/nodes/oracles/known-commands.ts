@@ -1,6 +1,6 @@
 import { commandSetOf, NEEDED_SETS } from '../../../../src/base/command-set.js'
 import { decodeKvCommand, neededSet } from '../../../../src/machine/index.js'
-import { allMembers } from '../../../../src/protocol/group-view.js'
+import { allMembers } from '../../../../src/requests/protocol/group-view.js'
 import { decodeConfiguration } from '../../../../src/raft/configuration.js'
 import { peerOf } from '../../../../src/wire/index.js'
 import { NodeOracle } from '../oracle.js'

@@ -1,6 +1,6 @@
 import { FOREIGN_TERM } from '../foreigner.js'
 import { decodeConfiguration } from '../../../../src/raft/configuration.js'
-import { decodeKvCommand } from '../../../../src/machine/kv/definitions/kv-command.js'
+import { decodeKvCommand } from '../../../../src/kv/definitions/kv-command.js'
 import { memberId, peerOf } from '../../../../src/wire/index.js'
 import { commandsOf } from '../replay.js'
 import { ownWrites } from './own-writes.js'

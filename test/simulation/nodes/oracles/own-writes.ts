@@ -1,4 +1,4 @@
-import type { KvCommand, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand, TxnOp } from '../../../../src/kv/commands/kv-types.js'
 
 interface Put { readonly key: Uint8Array, readonly value: Uint8Array }
 

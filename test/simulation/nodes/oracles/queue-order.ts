@@ -1,14 +1,14 @@
 import { byteString, prefixEnd } from '../../../../src/base/bytes.js'
-import { decodeDeadRules } from '../../../../src/machine/kv/rules/queue-dead-rows.js'
-import { decodeExtras, decodeLimits, decodeNotes } from '../../../../src/machine/kv/rules/queue-extras.js'
-import { decodeLink } from '../../../../src/machine/kv/rules/queue-link-rows.js'
-import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
+import { decodeDeadRules } from '../../../../src/kv/rules/queue-dead-rows.js'
+import { decodeExtras, decodeLimits, decodeNotes } from '../../../../src/kv/rules/queue-extras.js'
+import { decodeLink } from '../../../../src/kv/rules/queue-link-rows.js'
+import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/kv/rules/queue-rows.js'
 import { NodeOracle } from '../oracle.js'
 import type { OracleWorld } from '../oracle.js'
 import type { LogReplay, Step } from '../replay.js'
-import type { KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
-import type { ItemTable } from '../../../../src/machine/kv/commands/queue-codec.js'
-import type { QueueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
+import type { KvCommand } from '../../../../src/kv/commands/kv-types.js'
+import type { ItemTable } from '../../../../src/kv/commands/queue-codec.js'
+import type { QueueKeys } from '../../../../src/kv/rules/queue-rows.js'
 
 interface Item {
   readonly table: ItemTable, readonly lease: number, readonly priority: number, readonly key: string | undefined, readonly pendingId: string | undefined

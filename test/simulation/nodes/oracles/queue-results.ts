@@ -1,11 +1,11 @@
 import { byteString } from '../../../../src/base/bytes.js'
-import { decodeFinished, decodeKeep, keepsItems } from '../../../../src/machine/kv/rules/queue-finished-rows.js'
-import { queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
+import { decodeFinished, decodeKeep, keepsItems } from '../../../../src/kv/rules/queue-finished-rows.js'
+import { queueKeys, sequenceOf } from '../../../../src/kv/rules/queue-rows.js'
 import { NodeOracle } from '../oracle.js'
 import type { OracleWorld } from '../oracle.js'
 import type { LogReplay, Step } from '../replay.js'
-import type { ItemResult } from '../../../../src/machine/kv/commands/kv-types.js'
-import type { QueueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
+import type { ItemResult } from '../../../../src/kv/commands/kv-types.js'
+import type { QueueKeys } from '../../../../src/kv/rules/queue-rows.js'
 
 interface Ack { readonly sequence: number, readonly lease: number, readonly result?: ItemResult | undefined }
 

@@ -1,6 +1,6 @@
 import { NodeOracle } from '../oracle.js'
 import type { SimNode } from '../sim-node.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 
 /** Checks that an incarnation does not go on if it can detect the loss of its log or vote. Otherwise it could vote twice. */
 export class Remembers extends NodeOracle {

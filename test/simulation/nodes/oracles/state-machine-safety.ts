@@ -1,6 +1,6 @@
 import { hex, NodeOracle } from '../oracle.js'
 import type { SimNode } from '../sim-node.js'
-import type { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
+import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
 
 /** No two members apply different entries at the same index (Raft, figure 3), and none applies them out of order. */
 export class StateMachineSafety extends NodeOracle {

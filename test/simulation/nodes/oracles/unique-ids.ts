@@ -1,5 +1,5 @@
 import { byteString } from '../../../../src/base/bytes.js'
-import { idsIn } from '../../../../src/node/member/requests/write-notes.js'
+import { idsIn } from '../../../../src/requests/member/write-notes.js'
 import { NodeOracle } from '../oracle.js'
 import type { Stored } from '../image.js'
 

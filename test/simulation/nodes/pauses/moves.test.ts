@@ -3,7 +3,7 @@ import { moves } from './faults.js'
 import { GroupStage } from './stage.js'
 import { groups, problemsOf, share, withSockets } from './trial.js'
 import { inMacrotask } from '../drain.js'
-import { PROBE } from '../../../../src/protocol/requests.js'
+import { PROBE } from '../../../../src/requests/protocol/requests.js'
 import type { Handle } from './stage.js'
 
 const GAP_MS = 2_000

@@ -1,5 +1,5 @@
-import { allMembers } from '../../../../src/protocol/group-view.js'
-import { whyNotServing } from '../../../../src/node/service/node-readiness.js'
+import { allMembers } from '../../../../src/requests/protocol/group-view.js'
+import { whyNotServing } from '../../../../src/node/readiness/node-readiness.js'
 import { peerOf } from '../../../../src/wire/index.js'
 import type { EverydayWorld } from '../everyday/everyday-world.js'
 import type { SimNode } from '../sim-node.js'

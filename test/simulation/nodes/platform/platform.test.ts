@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Cluster } from '../../../../src/node/member/cluster.js'
-import { whyNotServing } from '../../../../src/node/service/node-readiness.js'
+import { Cluster } from '../../../../src/member/cluster.js'
+import { whyNotServing } from '../../../../src/node/readiness/node-readiness.js'
 import { inMacrotask } from '../drain.js'
 import { runStory } from '../everyday/run.js'
 import { FREE } from '../sim-storage.js'

@@ -7,7 +7,7 @@ import type { SimNode } from '../sim-node.js'
 import type { RunOptions } from '../world.js'
 import type { SeedResult } from '../../suites.js'
 import type { PoolStatus } from '../../../../src/api/api.js'
-import type { Pool } from '../../../../src/pool/pool.js'
+import type { Pool } from '../../../../src/addons/pool/pool.js'
 
 export const DISK_FAULTS = ['short', 'full', 'stalled', 'failed'] as const
 export type DiskFault = typeof DISK_FAULTS[number]

@@ -1,6 +1,6 @@
 import { byteString } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
-import { decodeItem, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
+import { decodeItem, queueKeys, sequenceOf } from '../../../../src/kv/rules/queue-rows.js'
 import { FinalError } from '../../../../src/recipes/queue/queue-failures.js'
 import { Program } from './program.js'
 import type { Handle, Place } from './program.js'

@@ -1,7 +1,7 @@
 import { isOver, jobKey, parseKey, progressKey, workerKey } from '../../../../src/recipes/cron/rows.js'
 import { MAX_CATCH_UP, MAX_WAITING } from '../../../../src/recipes/cron/types.js'
 import type { RunRecord } from '../../../../src/recipes/cron/rows.js'
-import type { KvChange } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { KvChange } from '../../../../src/kv/commands/kv-types.js'
 import type { Definition, JobProgress, RunState } from '../../../../src/recipes/cron/types.js'
 import type { LogReplay } from '../replay.js'
 

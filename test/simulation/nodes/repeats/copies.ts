@@ -1,5 +1,5 @@
 import { QuotaExceededError } from '../../../../src/errors.js'
-import { UNKNOWN_REQUEST } from '../../../../src/protocol/outdated.js'
+import { UNKNOWN_REQUEST } from '../../../../src/requests/protocol/outdated.js'
 import { hasHint } from '../../../../src/wire/index.js'
 import type { SimNode } from '../sim-node.js'
 import type { Answer, World } from '../world.js'

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { RecentWrites } from '../../../../src/node/member/requests/recent-writes.js'
+import { RecentWrites } from '../../../../src/requests/member/recent-writes.js'
 import { CASES } from './copies.js'
 import { RepeatsWorld } from './repeats-world.js'
 import { runRepeats } from './run.js'

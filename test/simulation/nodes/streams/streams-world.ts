@@ -1,5 +1,5 @@
 import { STREAM_IDLE_MS } from '../../../../src/engine/snapshots/outgoing-stream.js'
-import { KvTables } from '../../../../src/machine/kv/store/kv-tables.js'
+import { KvTables } from '../../../../src/kv/store/kv-tables.js'
 import { plainVault } from '../../../../src/storage/index.js'
 import { AimedFaults } from './aimed-faults.js'
 import { drawStreamsPlan, firstAim, isStored, NAME } from './plan.js'

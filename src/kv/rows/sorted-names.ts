@@ -1,0 +1,48 @@
+import { lowerBound } from '../../base/binary-search.js'
+
+/** Number of new names from which one sort is cheaper than inserting each of them. */
+const MANY_NAMES = 128
+
+/** A set of names, in order. New names are put in their place at the next lookup, so adding one costs almost nothing. */
+export class SortedNames {
+  #sorted: string[] = []
+  #added: string[]
+
+  constructor (names: Iterable<string>) { this.#added = [...names] }
+
+  get size (): number { return this.#sorted.length + this.#added.length }
+
+  /** Adds a name that the set does not have yet. */
+  add (name: string): void { this.#added.push(name) }
+
+  /** Deletes a name that the set has. */
+  delete (name: string): void {
+    this.#sort()
+    this.#sorted.splice(lowerBound(this.#sorted, name), 1)
+  }
+
+  /** Deletes the names from `first` (inclusive) to `end` (exclusive) that `isGone` accepts, and returns them. */
+  deleteBetween (first: string, end: string, isGone: (name: string) => boolean): string[] {
+    this.#sort()
+    const from = lowerBound(this.#sorted, first)
+    const names = this.#sorted.splice(from, lowerBound(this.#sorted, end) - from)
+    for (const name of names) if (!isGone(name)) this.add(name)
+    return names.filter(isGone)
+  }
+
+  /** Returns the names from `first` (inclusive) to `end` (exclusive). Don't change the set before the iteration ends. */
+  * between (first: string, end: string, reverse: boolean): Generator<string, undefined> {
+    this.#sort()
+    const sorted = this.#sorted
+    const from = lowerBound(sorted, first)
+    const to = lowerBound(sorted, end)
+    if (reverse) for (let i = to - 1; i >= from; i--) yield sorted[i]
+    else for (let i = from; i < to; i++) yield sorted[i]
+  }
+
+  #sort (): void {
+    if (this.#added.length >= MANY_NAMES) this.#sorted = this.#sorted.concat(this.#added).sort()
+    else for (const name of this.#added) this.#sorted.splice(lowerBound(this.#sorted, name), 0, name)
+    this.#added = []
+  }
+}

@@ -1,0 +1,75 @@
+import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
+import type { HistoryChunk } from '../history/history.js'
+import type { KvMeta } from '../rows/kv-rows.js'
+import type { KvTables } from './kv-tables.js'
+import type { Overlay } from '../rows/overlay.js'
+import type { Share } from '../../scheduling/scheduler.js'
+import type { Fingerprint } from '../../base/fingerprint.js'
+import type { OrderedStore, StoreOp } from '../../storage/index.js'
+
+/** A write with more rows or bytes than this is encoded in steps. */
+const LARGE_WRITE_ROWS = 512
+const LARGE_WRITE_BYTES = 1024 * 1024
+
+export interface OverlayWrite {
+  readonly store: OrderedStore
+  readonly tables: KvTables
+  readonly share: Share
+  readonly changes: Overlay
+  /** The state after these changes. */
+  readonly meta: Omit<KvMeta, 'generation'>
+  readonly fingerprint: Fingerprint | undefined
+  /** Stored chunks that `meta.compacted` covers. The write deletes them. */
+  readonly compactedChunks: readonly HistoryChunk[]
+  /** Approximate size of the batches in which a long history is written, in bytes. */
+  readonly historyBatchBytes: number
+}
+
+/**
+ * Writes pending changes to the store, and deletes compacted history. The cells and the applied index are one batch, so that a restart
+ * finds both or neither.
+ *
+ * A long history is written before the cells, in small batches. Large batches waste memory, because glibc keeps it for each thread that
+ * has written one. A crash between the batches leaves chunks that are newer than the stored revision. The next start deletes them.
+ *
+ * The changes are synced. Otherwise a power cut could undo a batch and keep a later one, whose applied index would then cover changes that
+ * are lost (see LevelOrderedStore).
+ */
+export async function writeOverlay (write: OverlayWrite): Promise<void> {
+  const { store, tables, share, changes, meta, compactedChunks, historyBatchBytes } = write
+  const chunks = changes.history.chunks(meta.compacted + 1)
+  if (share.isOver) await share.turn()
+  for (let left = changes.history.encodedBytes; left > historyBatchBytes;) {
+    const { ops, bytes } = takeChunks(tables, chunks, historyBatchBytes)
+    if (ops.length === 0) break
+    await store.batch(ops, { sync: true })
+    left -= bytes
+    if (share.isOver) await share.turn()
+  }
+  const ops = lastBatch(write, chunks)
+  const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
+  // The store pauses while it gathers the batch, before that enters its writer.
+  const pause = async (): Promise<void> => { if (share.isOver) await share.turn() }
+  await (isLarge ? tables.writeLarge(ops, pause) : store.batch([...ops], { sync: true }))
+  // The deletion comes last, because the previous state still needs these chunks. It needs no sync, because the next start repeats it.
+  await tables.deleteChunks(compactedChunks, { sync: false })
+}
+
+/** Takes chunks until they add up to `minBytes` or none is left. Returns the operations that write them, and their size. */
+function takeChunks (tables: KvTables, chunks: Iterator<EncodedHistoryChunk>, minBytes: number): { ops: StoreOp[], bytes: number } {
+  const ops: StoreOp[] = []
+  let bytes = 0
+  while (bytes < minBytes) {
+    const { done, value: encoded } = chunks.next()
+    if (done === true) break
+    ops.push(tables.putChunk(encoded))
+    bytes += encoded.body.length
+  }
+  return { ops, bytes }
+}
+
+function * lastBatch ({ tables, changes, meta, fingerprint }: OverlayWrite, chunks: Iterator<EncodedHistoryChunk>): Generator<StoreOp> {
+  for (const [, cell] of changes) yield tables.put(cell)
+  yield * takeChunks(tables, chunks, Infinity).ops
+  yield * tables.putMeta(meta, fingerprint)
+}

@@ -1,4 +1,0 @@
-import '../base/polyfill.js'
-
-export { RaftmeshCoordinator } from './coordinator.js'
-export type { RaftmeshCoordinatorOptions } from './coordinator.js'

@@ -1,0 +1,67 @@
+import { BackupError, MalformedFrameError } from '../../errors.js'
+import { decompressChunk, invalidBackup, openBackup } from '../../backup/backup-file.js'
+import { concat, prefixRange } from '../../base/bytes.js'
+import { splitKvSnapshot } from '../../kv/store/kv-snapshot.js'
+import { u32 } from '../../base/codec.js'
+import { deleteRange, nodeKey } from '../../storage/index.js'
+import { decodePolicy } from '../../access/policy.js'
+import type { OpenedBackup } from '../../backup/backup-file.js'
+import type { KeyRing } from '../../crypto/index.js'
+import type { OrderedStore } from '../../storage/index.js'
+
+/** A backup file among the keys of a node, in pieces. It waits there until the group with the cluster id `id` is founded from it. */
+export class IncomingBackup {
+  readonly #prefix: Uint8Array
+
+  constructor (private readonly store: OrderedStore, id: string) { this.#prefix = nodeKey(`incoming/${id}/`) }
+
+  /** The piece is durable when this resolves. It may be written twice. */
+  async write (position: number, data: Uint8Array): Promise<void> {
+    await this.store.batch([{ type: 'put', key: this.#keyOf(position), value: new Uint8Array(data) }], { sync: true })
+  }
+
+  async open (keys: KeyRing | undefined): Promise<OpenedBackup> { return await openBackup(this.#pieces(), keys) }
+
+  /**
+   * Reads the whole file, and checks that a group with the built-in KV can be made of it.
+   *
+   * @throws BackupError, EncryptionKeyError
+   */
+  async check (keys: KeyRing | undefined): Promise<void> {
+    const { header, manifest, chunks } = await this.open(keys)
+    if (header.revision === undefined) {
+      throw new BackupError(`The backup of ${header.namespace} is of a program's own state machine, which a pool cannot host`)
+    }
+    let bytes = 0
+    const state = async function * (): AsyncGenerator<Uint8Array> {
+      for await (const chunk of chunks) {
+        const raw = await decompressChunk(chunk)
+        bytes += raw.length
+        yield raw
+      }
+    }
+    try {
+      // The decoder checks each item.
+      for (const items = splitKvSnapshot(state()); (await items.next()).done !== true;);
+    } catch (error) {
+      throw error instanceof MalformedFrameError ? invalidBackup(error.message, error) : error
+    }
+    if (bytes !== manifest.bytes) throw invalidBackup(`its chunks have ${bytes} bytes, and its manifest says ${manifest.bytes}`)
+    if (manifest.policy !== undefined && decodePolicy(manifest.policy).admission !== undefined) {
+      throw new BackupError(`The backup of ${header.namespace} has an allow-list of its own, which would shut out the nodes of a pool: ` +
+        'restore it with "raftmesh restore", and copy its keys with "raftmesh export" and "raftmesh import"')
+    }
+  }
+
+  async delete (): Promise<void> { await deleteRange(this.store, prefixRange(this.#prefix), { sync: true }) }
+
+  async * #pieces (): AsyncGenerator<Uint8Array> {
+    for (let position = 0; ; position++) {
+      const piece = await this.store.get(this.#keyOf(position))
+      if (piece === undefined) return
+      yield piece
+    }
+  }
+
+  #keyOf (position: number): Uint8Array { return concat(this.#prefix, u32(position)) }
+}

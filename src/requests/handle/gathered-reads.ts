@@ -1,0 +1,100 @@
+import { Gatherer } from '../../base/async/gatherer.js'
+import { withRefused } from '../protocol/refused-items.js'
+import { ONE_UNIT } from '../protocol/write-load.js'
+import { Backlog } from './backlog.js'
+import { SingleRequests } from '../../handle/single-requests.js'
+import type { BacklogContext } from './backlog.js'
+import type { AskOptions } from './handle.js'
+import type { WindowLimits } from '../../scheduling/work-window.js'
+import type { Answer, Query, QueryType, RequiredFreshness } from '../protocol/queries.js'
+
+type Shared = RequiredFreshness & Pick<AskOptions, 'timeoutMs' | 'peer'>
+
+export type SendRead = <K extends QueryType>(query: Query<K>, options?: AskOptions) => Promise<Answer<K>>
+/** Resolves with the index of the barrier. */
+export type SendBarrier = (options: AskOptions) => Promise<number>
+
+/**
+ * Maximum number of keys in one request. With hundreds in one, the caller and the member would wait for each other: one works only while
+ * the other is idle.
+ */
+const MAX_KEYS = 64
+/** Maximum bytes of the keys in one request. */
+const MAX_KEY_BYTES = 1 << 20
+/** Unanswered reads of keys, or barriers. */
+const KEYS_WINDOW: WindowLimits = { least: 256, first: 2_048, most: 16_384, delayMs: 100 }
+/** Unanswered queries of one other type. The first window has as many as a member reads pages for one peer at a time. */
+const QUERIES_WINDOW: WindowLimits = { least: 36, first: 144, most: 4_608, delayMs: 100 }
+
+const atPeer = (kind: string, peer: AskOptions['peer']): string => peer === undefined ? kind : `${kind} ${String(peer)}`
+
+/**
+ * Sends the reads of single keys of a turn together, which needs one read index, and so its barriers. Calls with different options do not
+ * share a request.
+ *
+ * Queries wait in one backlog for each type, consistency and chosen peer, so that none waits for a leader or a peer that it does not
+ * need. Renewals and long polls never wait.
+ */
+export class GatheredReads {
+  readonly #keys: Partial<Record<string, Gatherer<Uint8Array, Shared, Answer<'row'>>>> = {}
+  readonly #barriers: Partial<Record<string, Gatherer<undefined, AskOptions, number>>> = {}
+  readonly #queries: Partial<Record<string, SingleRequests>> = {}
+
+  constructor (private readonly context: BacklogContext, private readonly sendQuery: SendRead, private readonly sendBarrier: SendBarrier) {}
+
+  ask<K extends QueryType> (query: Query<K>, options: AskOptions = {}): Promise<Answer<K>> {
+    this.context.engine?.noteCall()
+    if (query.type === 'row') return this.#askRow(query as Query<'row'>, options) as Promise<Answer<K>>
+    if (query.type === 'keepAlive' || ('waitMs' in query && query.waitMs > 0)) return this.sendQuery(query, options)
+    const kind = atPeer('consistency' in query ? `${query.type} ${query.consistency}` : query.type, options.peer)
+    return (this.#queries[kind] ??= new SingleRequests(this.context, QUERIES_WINDOW)).run(limits => this.sendQuery(query, limits), options)
+  }
+
+  barrier ({ signal, timeoutMs, peer }: AskOptions = {}): Promise<number> {
+    const gatherer = this.#barriers[atPeer('', peer)] ??= new Gatherer({
+      dispatcher: new Backlog<undefined, AskOptions>(this.context, { window: KEYS_WINDOW, loadOf: () => ONE_UNIT }),
+      clock: this.context.clock,
+      maxCalls: Infinity,
+      maxBytes: Infinity,
+      sendBatch: async ({ length }, options, signal) => new Array<number>(length).fill(await this.sendBarrier({ ...options, signal })),
+      givenUp: (_input, reason) => reason
+    })
+    return gatherer.call(undefined, { kind: String(timeoutMs), options: { timeoutMs, peer }, size: 0, signal })
+  }
+
+  #askRow ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions): Promise<Answer<'row'>> {
+    const gatherer = this.#keys[atPeer(consistency, peer)] ??= this.#makeKeys()
+    const isPlain = timeoutMs === undefined && peer === undefined && consistency !== 'bounded'
+    const kind = isPlain ? '' : `${maxAge} ${timeoutMs} ${String(peer)}`
+    return gatherer.call(key, { kind, options: { consistency, maxAge, timeoutMs, peer }, size: key.byteLength, signal })
+  }
+
+  #makeKeys (): Gatherer<Uint8Array, Shared, Answer<'row'>> {
+    const backlog = new Backlog<Uint8Array, Shared>(this.context, { window: KEYS_WINDOW, loadOf: () => ONE_UNIT })
+    return new Gatherer({
+      dispatcher: backlog,
+      clock: this.context.clock,
+      maxCalls: MAX_KEYS,
+      maxBytes: MAX_KEY_BYTES,
+      sendBatch: async (keys, { consistency, maxAge, timeoutMs, peer }, signal, settle) => {
+        const options = { signal, timeoutMs, peer }
+        if (keys.length === 1) return [await this.sendQuery({ type: 'row', key: keys[0], consistency, maxAge }, options)]
+        // Large values take several responses. Each goes to its callers at once, who may then drop it.
+        for (let left = keys; left.length > 0;) {
+          left = left.slice(await this.#readPage({ type: 'rowsOf', keys: left, consistency, maxAge }, options, settle))
+          backlog.noteServed()
+        }
+        return []
+      },
+      givenUp: (_key, reason) => reason
+    })
+  }
+
+  /** Resolves with the number of keys that the response has covered. */
+  async #readPage (query: Query<'rowsOf'>, options: AskOptions, settle: (page: Array<Answer<'row'> | Error>) => void): Promise<number> {
+    const { rows, refused, revision, age } = await this.sendQuery(query, options)
+    const page = withRefused(rows.map((row): Answer<'row'> => ({ row, revision, age })), refused)
+    settle(page)
+    return page.length
+  }
+}

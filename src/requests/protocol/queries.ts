@@ -1,0 +1,197 @@
+import type { LeaseClaim } from '../../base/lease-claim.js'
+import type { Consistency, QuotaStatus } from '../../api/api.js'
+import type { KeySpan } from '../../machine/types.js'
+import type { KvChange, KvRow } from '../../kv/commands/kv-types.js'
+import type { ItemsOutcome, ItemsWanted, QueueWaits, TicketCount } from '../../recipes/shared/context.js'
+import type { RefusedItem } from './refused-items.js'
+import type { WaitAnswer } from '../../wire/index.js'
+
+/** How fresh the state must be that a query reads. */
+export interface RequiredFreshness {
+  readonly consistency: Consistency
+  /** Maximum age in ms, for `bounded`. */
+  readonly maxAge: number
+}
+
+/** How fresh the state was that a query has read. */
+export interface Freshness {
+  /** The result includes all writes up to this revision. */
+  readonly revision: number
+  /** Maximum age in ms: see `ReadResult.age`. */
+  readonly age: number
+}
+
+/** How fresh the state was that a page of rows was read from. */
+export interface PageFreshness extends Freshness {
+  /** The page includes all log entries up to this index. */
+  readonly index: number
+}
+
+/**
+ * Position of a watch in the history. The first `skip` changes of `revision` were delivered already: one command can make more changes than
+ * a response holds.
+ */
+export interface WatchPosition { readonly revision: number, readonly skip: number }
+
+/** Returns the start of `revision`, unless `position` has reached it. */
+export function laterPosition (position: WatchPosition, revision: number): WatchPosition {
+  return revision > position.revision ? { revision, skip: 0 } : position
+}
+
+/** A row with the ms that its key has left, if it has a ttl. */
+export interface RowWithTtl extends KvRow { readonly ttl?: number }
+
+export interface LeaseTtl {
+  readonly id: number
+  /** Time to live in ms. 0: the lease does not exist. */
+  readonly ttl: number
+}
+
+/** A message that was published to a topic. `publisher` is the peer id of the sender. */
+export interface TopicMessage { readonly data: Uint8Array, readonly publisher: string }
+/** Position of a subscriber in the messages of a topic. Both fields 0: only new messages. */
+export interface TopicPosition { readonly epoch: number, readonly position: number }
+
+/** The long polls that can share requests. */
+export type WaitType = 'changes' | 'listen' | 'items'
+export interface NumberedWait { readonly id: number, readonly query: Query<WaitType> }
+/** The watches up to `lastId` that are still in their set have no changes before `revision`. */
+export interface QuietMark { readonly lastId: number, readonly revision: number }
+
+/** Names a set of waits. `sequence` counts the requests of one type for that set. */
+interface SetRequest { readonly set: string, readonly atLeader: boolean, readonly sequence: number }
+/** The answers are still encoded, because only the handle knows their queries. `isLost`: the caller must open a new set. */
+interface SetAnswers { readonly answers: readonly WaitAnswer[], readonly quiet?: QuietMark | undefined, readonly isLost: boolean }
+
+/** All requests that a namespace serves without writing to its log, with their results. */
+export interface Queries {
+  row: { asks: RequiredFreshness & { readonly key: Uint8Array }, answer: Freshness & { readonly row: KvRow | undefined } }
+  /** The rows of many keys. A key that the caller may not read is refused alone. The answer may end before the last key. */
+  rowsOf: {
+    asks: RequiredFreshness & { readonly keys: readonly Uint8Array[] }
+    answer: Freshness & {
+      /** Those of the first keys that were not refused: at least one. */
+      readonly rows: ReadonlyArray<KvRow | undefined>
+      readonly refused: readonly RefusedItem[]
+    }
+  }
+  rows: {
+    asks: RequiredFreshness & {
+      readonly span: KeySpan, readonly limit: number, readonly keysOnly: boolean, readonly reverse: boolean, readonly ttls?: true
+      /** `NEW_VIEW`, or the view of the previous page. */
+      readonly view?: string | undefined
+      /** Asks for no rows. True renews the view, and false closes it. */
+      readonly keepsView?: boolean | undefined
+    }
+    /** `ttls` confirms that the rows have their ttls. `view` names the view of a list with several pages. Older members send neither. */
+    answer: PageFreshness & { readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true, readonly view?: string }
+  }
+  /**
+   * Changes in a span of keys, from a position on. Waits up to `waitMs` if there are none. The first change may be the rest of a revision.
+   */
+  changes: {
+    asks: { readonly span: KeySpan, readonly position: WatchPosition, readonly waitMs: number, readonly maxBytes: number }
+    answer:
+      | { readonly compacted: number }
+      | { readonly compacted?: undefined, readonly changes: readonly KvChange[], readonly next: WatchPosition }
+  }
+  /**
+   * The result has the same order as the request. With `bare`, the ids up to the absorbed revision count as ended. So does a lease that has
+   * another claim than in `claims`.
+   */
+  keepAlive: {
+    asks: { readonly leases: readonly number[], readonly bare?: true, readonly claims?: readonly LeaseClaim[] }
+    answer: readonly LeaseTtl[]
+  }
+  /**
+   * Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. `isChecked`: all members
+   * obey `ProposeOptions.absorbed`.
+   */
+  absorbed: { asks: object, answer: { readonly revision: number, readonly isChecked: boolean } }
+  leaseStatus: {
+    asks: { readonly lease: number, readonly claim?: string | undefined }
+    /** `hasClaim`: the lease has the claim of the query. Older members never say so. */
+    answer: {
+      readonly ttl: number, readonly remaining: number, readonly keys: readonly Uint8Array[], readonly holder?: string,
+      readonly hasClaim?: true
+    }
+  }
+  leases: {
+    asks: { readonly after: number, readonly limit: number }
+    answer: { readonly leases: readonly LeaseTtl[], readonly more: boolean }
+  }
+  quota: { asks: RequiredFreshness, answer: PageFreshness & { readonly status: QuotaStatus } }
+  /** A query of a program's own state machine. The result includes all log entries up to `index`. */
+  machine: { asks: RequiredFreshness & { readonly data: Uint8Array }, answer: { readonly result: Uint8Array, readonly index: number } }
+  publish: { asks: { readonly topic: string, readonly data: Uint8Array }, answer: number }
+  listen: {
+    asks: { readonly topic: string, readonly position: TopicPosition, readonly waitMs: number }
+    answer: { readonly messages: readonly TopicMessage[], readonly position: TopicPosition, readonly missed: boolean }
+  }
+  /** Waits up to `waitMs` until the leader calls an idle consumer of a queue. */
+  items: { asks: ItemsWanted & { readonly waitMs: number }, answer: ItemsOutcome }
+  /** Asks the leader how long the ready items of a queue have waited. */
+  unattended: { asks: { readonly queue: string }, answer: QueueWaits }
+  /**
+   * Asks the leader for the queues whose ready items have waited longest: the oldest first, and paused ones last. `more`: there are queues
+   * that the leader does not follow.
+   */
+  backlogs: { asks: { readonly limit: number }, answer: { readonly queues: readonly string[], readonly more: boolean } }
+  /** Counts the holders and waiters of a semaphore, linearizably. */
+  tickets: { asks: { readonly semaphore: string, readonly permits: number }, answer: TicketCount }
+  /** Changes a set of waits, which the first request opens. The answers are the refusals of single waits. */
+  updateWaits: { asks: SetRequest & { readonly add: readonly NumberedWait[], readonly cancel: readonly number[] }, answer: SetAnswers }
+  /** Waits up to `waitMs` for answers. A wait leaves its set with its answer. `updates`: the number of those that were answered. */
+  pollWaits: { asks: SetRequest & { readonly updates: number, readonly waitMs: number }, answer: SetAnswers }
+}
+
+export type QueryType = keyof Queries
+
+/** Names of the queries for error messages. */
+export const queryNames: Readonly<Record<QueryType, string>> = {
+  row: 'get',
+  rowsOf: 'get',
+  rows: 'scan',
+  changes: 'watch',
+  keepAlive: 'keepAlive',
+  absorbed: 'the check of a lease',
+  leaseStatus: 'timeToLive',
+  leases: 'a list of leases',
+  quota: 'quota',
+  machine: 'query',
+  publish: 'publish',
+  listen: 'subscribe',
+  items: 'a wait for items',
+  unattended: 'counts',
+  backlogs: 'a list of backlogs',
+  tickets: 'the count of a semaphore',
+  updateWaits: 'a wait',
+  pollWaits: 'a wait'
+}
+
+export type Query<K extends QueryType = QueryType> = { [T in K]: { readonly type: T } & Queries[T]['asks'] }[K]
+export type Answer<K extends QueryType> = Queries[K]['answer']
+
+/** Returns whether a member may answer the query from its own state, without the leader. */
+export function mayBeStale<K extends QueryType> (query: Query<K>): boolean {
+  return 'consistency' in query && (query.consistency === 'stale' || query.consistency === 'bounded')
+}
+
+/**
+ * Returns a linearizable query in place of a `stale` or `bounded` one. Use it when a read moves to another member, whose state may be older
+ * than the caller's last barrier.
+ */
+export function withoutStaleness<K extends QueryType> (query: Query<K>): Query<K> {
+  return mayBeStale(query) ? { ...query, consistency: 'linearizable' } : query
+}
+
+/** Returns whether a query waits for one kind of event. The first poll of a subscription does not. */
+export function isWait (query: Query): query is Query<WaitType> {
+  return query.type === 'changes' || query.type === 'items' || (query.type === 'listen' && query.position.epoch !== 0)
+}
+
+/** Returns the approximate size of the keys or the name in a wait. */
+export function bytesOfWait (query: Query<WaitType>): number {
+  if (query.type === 'changes') return query.span.from.byteLength + (query.span.to?.byteLength ?? 0)
+  return (query.type === 'listen' ? query.topic : query.queue).length
+}

@@ -1,0 +1,213 @@
+import { ServingQueue } from '../base/async/serving-queue.js'
+import { SplitQueue } from '../base/async/split-queue.js'
+import { SteadyUse } from '../base/async/steady-use.js'
+import { StepQueue } from '../base/async/step-queue.js'
+import type { Clock } from '../base/async/clock.js'
+
+/** Time after which a step ends if another one waits, in ms. */
+export const STEP_MS = 1
+/** Time that all steps get in a round of the event loop, in ms. Control gets the same, and so does work that found no step waiting. */
+export const ROUND_MS = 3
+/** A longer step has mostly met the garbage collector or another process. Its namespace must not wait until all have used as much. */
+const MAX_CHARGE_MS = 2 * ROUND_MS
+/**
+ * In a busy application, the steps of a round get this part of the time for which they have waited, up to a limit in ms. With
+ * {@link ROUND_MS} alone, a large command would time out between long tasks of the application.
+ */
+const BUSY_ROUND = { part: 1 / 8, maxMs: 16 }
+/** While both classes have steps, serving gets this many times as long as upkeep. */
+const SERVING_PER_UPKEEP = 3
+
+export type SchedulerClock = Pick<Clock, 'now' | 'setImmediate' | 'afterReactions'>
+
+/**
+ * The part of a node's time that a namespace gets for one class of work. Long work asks before each piece of it:
+ *
+ * ```ts
+ * for (const piece of pieces) {
+ *   if (share.isOver) await share.turn()
+ *   work(piece)
+ * }
+ * ```
+ *
+ * After a turn, do a piece before you ask again. A step lasts until its promise reactions have run, so it ends at any wait for I/O.
+ */
+export interface Share {
+  /** Whether further work must wait for a turn, because others wait or the round has used its time. */
+  readonly isOver: boolean
+  /** Resolves when the next step may begin. The steps of a share keep their order. */
+  turn: () => Promise<void>
+  /** Like {@link turn}, without a promise. `step` must not throw. */
+  run: (step: () => void) => void
+}
+
+/** The share of work that has its process for itself, or is too short to pause. */
+export const UNLIMITED_SHARE: Share = { isOver: false, turn: async () => {}, run: step => { step() } }
+
+/** A share whose class can change from one step to the next. It suits work that has only one step waiting at a time. */
+export class SwitchingShare implements Share {
+  constructor (private readonly current: () => Share) {}
+
+  get isOver (): boolean { return this.current().isOver }
+
+  turn (): Promise<void> { return this.current().turn() }
+
+  run (step: () => void): void { this.current().run(step) }
+}
+
+/**
+ * Decides which work of a node runs next, so that no round of the event loop is long, and no namespace delays another one.
+ * docs/internals/engine.md explains it.
+ *
+ * A round first runs the control steps, and then the steps of the shares. It never sleeps: if steps are left, the next round follows
+ * the I/O of the event loop. While no step waits, work runs where it arises, and costs only a look at the clock.
+ */
+export class Scheduler {
+  readonly steady: SteadyUse
+  readonly #clock: SchedulerClock
+  readonly #upkeep = new StepQueue(MAX_CHARGE_MS)
+  readonly #serving: ServingQueue
+  readonly #steps: SplitQueue
+  #controls: Array<() => void> = []
+  /** The end of the time for the present phase. Undefined until some work of this round of the event loop asks. */
+  #endsAt: number | undefined
+  #isScheduled = false
+  #isStepping = false
+  #running: { readonly isUpkeep: boolean, readonly namespace: string, readonly endsAt: number } | undefined
+  #upkeepWaitedMs = 0
+  #promoted: string | undefined
+  /** When the last round ended, if it has left steps. */
+  #leftAt: number | undefined
+  readonly #isInApplication: boolean
+
+  /** `isInApplication`: a program's own work shares the event loop. */
+  constructor (clock: SchedulerClock, { isInApplication = false } = {}) {
+    this.#clock = clock
+    this.steady = new SteadyUse(clock)
+    this.#serving = new ServingQueue(this.steady, MAX_CHARGE_MS)
+    this.#steps = new SplitQueue(this.#upkeep, this.#serving, () => SERVING_PER_UPKEEP)
+    this.#isInApplication = isInApplication
+  }
+
+  /** For calls, applying, and all that they wait for. Work for all namespaces has a name without a leading slash, and counts as senior. */
+  serving (namespace: string): Share { return new QueuedShare(this, false, namespace) }
+
+  /** For foundings, openings, snapshots, scrubs, backups and the like, whoever has asked for them. */
+  upkeep (namespace: string): Share { return new QueuedShare(this, true, namespace) }
+
+  /** From now on, the upkeep of this namespace, and of no other one, counts as serving. It may pass its own steps that wait already. */
+  promote (namespace: string | undefined): void { this.#promoted = namespace }
+
+  /** Runs `step` at the start of the next round, before all shares. It must end when {@link isRoundOver}. */
+  control (step: () => void): void {
+    this.#controls.push(step)
+    this.#schedule()
+  }
+
+  /** Whether the work of this round of the event loop has used its time. */
+  get isRoundOver (): boolean {
+    const now = this.#clock.now()
+    if (this.#endsAt === undefined) {
+      this.#endsAt = now + ROUND_MS
+      this.#schedule()
+    }
+    return now >= this.#endsAt
+  }
+
+  /** How long the last step of upkeep had waited, in ms. 0 if no other one waits. */
+  get upkeepDelayMs (): number { return this.#upkeep.length === 0 ? 0 : this.#upkeepWaitedMs }
+
+  /** For the shares. See {@link Share.isOver}. */
+  isOver (isUpkeep: boolean, namespace: string): boolean {
+    const running = this.#running
+    const isOwnStep = running?.namespace === namespace && running.isUpkeep === this.#countsAsUpkeep(isUpkeep, namespace)
+    if (isOwnStep && this.#clock.now() < running.endsAt) return false
+    return this.#hasSteps || this.isRoundOver
+  }
+
+  /** For the shares. See {@link Share.run}. */
+  add (isUpkeepShare: boolean, namespace: string, run: () => void): void {
+    const isUpkeep = this.#countsAsUpkeep(isUpkeepShare, namespace)
+    const queue = isUpkeep ? this.#upkeep : this.#serving
+    queue.push({ namespace, isUpkeep, run, queuedAt: this.#clock.now() })
+    if (!this.#isStepping) this.#schedule()
+  }
+
+  #countsAsUpkeep (isUpkeep: boolean, namespace: string): boolean { return isUpkeep && namespace !== this.#promoted }
+
+  get #hasSteps (): boolean { return this.#steps.length > 0 }
+
+  #schedule (): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#clock.setImmediate(this.#round)
+  }
+
+  readonly #round = (): void => {
+    const controls = this.#controls
+    this.#controls = []
+    this.#endsAt = this.#clock.now() + ROUND_MS
+    try {
+      for (const step of controls) step()
+    } finally {
+      this.#isScheduled = false
+      if (this.#controls.length > 0) this.#schedule()
+      if (!this.#hasSteps) this.#endsAt = undefined
+      else if (!this.#isStepping) void this.#runSteps()
+    }
+  }
+
+  async #runSteps (): Promise<void> {
+    this.#isStepping = true
+    try {
+      // Let the reactions of earlier work run now, so that their time is not charged to the first step.
+      await this.#reactions()
+      let now = this.#clock.now()
+      let reactedAt = now
+      const endsAt = this.#endsAt = now + this.#roundMs(now)
+      while (this.#hasSteps && now < endsAt) {
+        const { namespace, isUpkeep, run, queuedAt } = this.#steps.shift()
+        const began = now
+        if (isUpkeep) this.#upkeepWaitedMs = began - queuedAt
+        this.#running = { isUpkeep, namespace, endsAt: began + STEP_MS }
+        try {
+          run()
+          await undefined
+          now = this.#clock.now()
+          // The sockets send when the reactions have run. So short calls wait for that together, which saves system calls.
+          if (isUpkeep || now - reactedAt >= STEP_MS / 2) {
+            await this.#reactions()
+            reactedAt = now = this.#clock.now()
+          }
+        } finally {
+          this.#steps.charge(now - began)
+        }
+      }
+    } finally {
+      this.#isStepping = false
+      this.#running = this.#endsAt = undefined
+      this.#leftAt = this.#isInApplication && this.#hasSteps ? this.#clock.now() : undefined
+      if (this.#hasSteps) this.#schedule()
+    }
+  }
+
+  #roundMs (now: number): number {
+    return Math.max(ROUND_MS, Math.min(BUSY_ROUND.maxMs, (now - (this.#leftAt ?? now)) * BUSY_ROUND.part))
+  }
+
+  /** Resolves when no promise reaction is left to run. */
+  #reactions (): Promise<void> | undefined {
+    const { afterReactions } = this.#clock
+    return afterReactions && new Promise(resolve => { afterReactions(resolve) })
+  }
+}
+
+class QueuedShare implements Share {
+  constructor (private readonly scheduler: Scheduler, private readonly isUpkeep: boolean, private readonly namespace: string) {}
+
+  get isOver (): boolean { return this.scheduler.isOver(this.isUpkeep, this.namespace) }
+
+  turn (): Promise<void> { return new Promise(resolve => { this.run(resolve) }) }
+
+  run (step: () => void): void { this.scheduler.add(this.isUpkeep, this.namespace, step) }
+}

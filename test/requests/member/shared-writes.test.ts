@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest'
+import { NotLeaderError } from '../../../src/errors.js'
+import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../src/machine/index.js'
+import { SharedEntries } from '../../../src/node/member/requests/shared-writes.js'
+import { ManualClock } from '../../node/support/manual-clock.js'
+import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
+import type { GroupHandle } from '../../../src/engine/index.js'
+import type { Proposed } from '../../../src/requests/protocol/proposed.js'
+
+const put = (key: number, bytes = 0): Uint8Array => Uint8Array.from(encodeKvCommand({ type: 'put', key: Uint8Array.of(key), value: new Uint8Array(bytes) }))
+const [a, b, c, d] = [1, 2, 3, 4].map(key => put(key))
+
+/** A leader whose result of each command is the command. */
+function leader (maxBytes = Infinity, failure?: Error): { entries: SharedEntries, log: Uint8Array[], clock: ManualClock } {
+  const log: Uint8Array[] = []
+  const clock = new ManualClock()
+  const propose = async ([data]: Uint8Array[]): Promise<Proposed[]> => {
+    if (failure !== undefined) throw failure
+    return [{ index: log.push(data), result: data }]
+  }
+  const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes, stamp: write => write.bytes })
+  return { entries, log, clock }
+}
+
+async function appended (writes: Uint8Array[], maxBytes?: number): Promise<{ log: Uint8Array[], results: Proposed[] }> {
+  const { entries, log, clock } = leader(maxBytes)
+  const results = Promise.all(writes.map(async write => await entries.append(PendingWrite.of(write), undefined)))
+  await clock.advance(0)
+  return { log, results: await results }
+}
+
+describe('writes that reach a leader together', () => {
+  it('share a flat entry, and get their own results', async () => {
+    const { log, results } = await appended([a, encodeBundle([b, c]), d])
+    expect(log).toEqual([encodeBundle([a, b, c, d])])
+    expect(results).toEqual([{ index: 1, result: a }, { index: 1, result: encodeBundle([b, c]), refused: [] }, { index: 1, result: d }])
+  })
+
+  it('keep their order around a large one, which is not wrapped', async () => {
+    const large = put(9, 20_000)
+    expect((await appended([a, b, large, large, c])).log).toEqual([encodeBundle([a, b]), large, large, c])
+  })
+
+  it('stay within the limits of a bundle and of the group', async () => {
+    const many = encodeBundle(Array.from({ length: 1_500 }, () => a))
+    const counts = (await appended([many, many, many, many])).log.map(entry => decodeBundle(entry).length)
+    expect(counts).toEqual([3_000, 3_000])
+    expect(Math.max(...counts)).toBeLessThanOrEqual(MAX_BUNDLE_COMMANDS)
+    expect((await appended([put(1, 400), put(2, 400), put(3, 400)], 1_024)).log.map(isBundle)).toEqual([true, false])
+  })
+
+  it('grant each lease for its own caller', async () => {
+    const { entries, log, clock } = leader()
+    for (const owner of ['one', undefined, 'two']) void entries.append(PendingWrite.of(encodeKvCommand({ type: 'grant', ttl: 1_000 })), owner)
+    await clock.advance(0)
+    expect(decodeBundle(log[0]).map(one => decodeKvCommand(one))).toMatchObject([{ owner: 'one' }, { type: 'grant' }, { owner: 'two' }])
+  })
+
+  it('wait for an entry of many that is under way, unless one of them is large', async () => {
+    const log: Uint8Array[] = []
+    const clock = new ManualClock()
+    const propose = async ([data]: Uint8Array[]): Promise<never> => await new Promise(() => { log.push(data) })
+    const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes: Infinity, stamp: write => write.bytes })
+    const large = put(9, 5_000)
+    for (const turn of [[a, b, c, d], [a], [b], [large]]) {
+      for (const write of turn) void entries.append(PendingWrite.of(write), undefined)
+      await clock.advance(0)
+    }
+    expect(log).toEqual([encodeBundle([a, b, c, d]), encodeBundle([a, b, large])])
+  })
+
+  it('are all refused if their entry is', async () => {
+    const { entries, clock } = leader(Infinity, new NotLeaderError('no'))
+    const ends = Promise.allSettled([entries.append(PendingWrite.of(a), undefined), entries.append(PendingWrite.of(b), undefined)])
+    await clock.advance(0)
+    expect(await ends).toMatchObject([{ reason: expect.any(NotLeaderError) }, { reason: expect.any(NotLeaderError) }])
+  })
+})

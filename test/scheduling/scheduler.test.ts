@@ -1,0 +1,249 @@
+import { describe, expect, it } from 'vitest'
+import { systemClock } from '../../src/base/async/clock.js'
+import { ROUND_MS, Scheduler, STEP_MS } from '../../src/scheduling/scheduler.js'
+import { PERIOD_MS, SENIORS } from '../../src/base/async/steady-use.js'
+import type { Share } from '../../src/scheduling/scheduler.js'
+
+/** A scheduler on the real event loop, whose time passes only by the work of the test. */
+class Node {
+  time = 0
+  /** The time at which each round began. */
+  readonly rounds: number[] = []
+  readonly used: Record<string, number> = {}
+  readonly scheduler = new Scheduler({
+    now: () => this.time,
+    afterReactions: systemClock.afterReactions,
+    setImmediate: fire => systemClock.setImmediate(() => {
+      this.rounds.push(this.time)
+      fire()
+    })
+  })
+
+  work (name: string, ms: number): void {
+    this.time += ms
+    this.used[name] = (this.used[name] ?? 0) + ms
+  }
+
+  /** Works in pieces of `ms` until the time is `until`. */
+  async flood (name: string, share: Share, until: number, ms = 0.125): Promise<void> {
+    while (this.time < until) {
+      if (share.isOver) await share.turn()
+      this.work(name, ms)
+    }
+  }
+
+  get longestRound (): number { return Math.max(...this.rounds.slice(1).map((at, i) => at - this.rounds[i])) }
+}
+
+describe('Scheduler', () => {
+  it('lets short work run at once while no step waits', () => {
+    const node = new Node()
+    for (const name of ['a', 'b']) {
+      expect(node.scheduler.serving(`/${name}`).isOver).toBe(false)
+      node.work(name, ROUND_MS / 2)
+    }
+    expect(node.scheduler.serving('/c').isOver).toBe(true)
+  })
+
+  it('gives a namespace one share, however many calls it has and however long their steps are', async () => {
+    const node = new Node()
+    const { scheduler } = node
+    await Promise.all([
+      ...Array.from({ length: 16 }, async () => { await node.flood('many', scheduler.serving('/many'), 900) }),
+      node.flood('long', scheduler.serving('/long'), 900, 5),
+      node.flood('one', scheduler.serving('/one'), 900)
+    ])
+    for (const name of ['many', 'long', 'one']) expect(Math.abs(node.used[name] - 300), name).toBeLessThan(15)
+  })
+
+  it('keeps rounds short, and gives work that is alone all of each', async () => {
+    const node = new Node()
+    await node.flood('a', node.scheduler.upkeep('/a'), 300)
+    expect(node.longestRound).toBeLessThanOrEqual(ROUND_MS + STEP_MS)
+    expect(node.rounds.length).toBeLessThanOrEqual(300 / ROUND_MS + 1)
+  })
+
+  it.each([
+    [true, 10, ROUND_MS], [true, 80, 10], [true, 1_000, 16], [false, 1_000, ROUND_MS]
+  ])('in an application (%s), follows a task of %i ms with %i ms of steps', async (isInApplication, taskMs, stepsMs) => {
+    let [time, rounds] = [0, 0]
+    const share = new Scheduler({
+      now: () => time,
+      afterReactions: systemClock.afterReactions,
+      setImmediate: fire => systemClock.setImmediate(() => {
+        time += taskMs
+        rounds++
+        fire()
+      })
+    }, { isInApplication }).serving('/a')
+    for (let used = 0; used < 100 * stepsMs; used++) {
+      await share.turn()
+      time++
+    }
+    expect(Math.abs(rounds - 100)).toBeLessThanOrEqual(1)
+  })
+
+  it('charges a step with its promise reactions', async () => {
+    const node = new Node()
+    const share = node.scheduler.serving('/late')
+    const late = async (): Promise<void> => {
+      while (node.time < 600) {
+        await share.turn()
+        node.work('late', 1)
+        for (let hop = 0; hop < 20; hop++) await Promise.resolve()
+        node.work('late', 3)
+      }
+    }
+    await Promise.all([late(), node.flood('plain', node.scheduler.serving('/plain'), 600)])
+    expect(Math.abs(node.used.late - node.used.plain)).toBeLessThan(15)
+  })
+
+  it('serves a quiet namespace before those that have waited behind their own work', async () => {
+    const node = new Node()
+    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`/busy ${i}`), 600) })
+    const waits: number[] = []
+    while (node.time < 500) {
+      const since = node.time
+      await node.scheduler.serving('/quiet').turn()
+      waits.push(node.time - since)
+      node.work('quiet', 0.01)
+      await new Promise(resolve => { setImmediate(resolve) })
+    }
+    await Promise.all(floods)
+    expect(Math.max(...waits)).toBeLessThanOrEqual(8 * STEP_MS + ROUND_MS)
+  })
+
+  it('does not make a namespace wait for long after the process has stalled in its step', async () => {
+    const node = new Node()
+    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`/busy ${i}`), 1_200) })
+    const share = node.scheduler.serving('/quiet')
+    await share.turn()
+    node.work('stall', 100)
+    const since = node.time
+    await share.turn()
+    const waited = node.time - since
+    await Promise.all(floods)
+    expect(waited).toBeLessThanOrEqual(8 * (2 * ROUND_MS + STEP_MS))
+  })
+
+  /** Returns the time that ten steps of a namespace take one after the other, beside 300 others that each get 5 ms of work at once. */
+  async function besideCrowd (name: string, uses: number): Promise<number> {
+    const node = new Node()
+    const { scheduler } = node
+    for (let use = 0; use < uses; use++, node.time += 1_000) scheduler.steady.note(name)
+    const since = node.time
+    for (let n = 0; n < 300; n++) scheduler.serving(`/${n}`).run(() => { node.work('crowd', 5) })
+    for (let hop = 0; hop < 10; hop++) {
+      await scheduler.serving(name).turn()
+      node.work(name, 0.25)
+      await new Promise(resolve => { setImmediate(resolve) })
+    }
+    return node.time - since
+  }
+
+  it('lets a steady namespace, and work for all namespaces, pass a crowd', async () => {
+    expect(await besideCrowd('/steady', 3)).toBeLessThan(150)
+    expect(await besideCrowd('streams', 0)).toBeLessThan(150)
+    expect(await besideCrowd('/new', 1)).toBeGreaterThan(1_500)
+  })
+
+  it('takes the waiting steps of a namespace out of the crowd when it becomes steady', async () => {
+    const node = new Node()
+    const { scheduler } = node
+    for (let n = 0; n < 300; n++) scheduler.serving(`/${n}`).run(() => { node.work('crowd', 5) })
+    const first = scheduler.serving('/a').turn()
+    for (let use = 0; use < 3; use++, node.time += 1_000) scheduler.steady.note('/a')
+    await Promise.all([first, scheduler.serving('/a').turn()])
+    expect(node.used.crowd ?? 0).toBeLessThan(20)
+  })
+
+  it('gives the other namespaces half of the time, however much the steady ones have to do', async () => {
+    const node = new Node()
+    const steady = Array.from({ length: 8 }, (_, i) => `/steady ${i}`)
+    for (; node.time < 3_000; node.time += 1_000) for (const name of steady) node.scheduler.steady.note(name)
+    await Promise.all([...steady, '/new'].map(async name => { await node.flood(name, node.scheduler.serving(name), 3_800) }))
+    expect(Math.abs(node.used['/new'] - 400)).toBeLessThan(15)
+  })
+
+  it.each([[2, 1], [SENIORS, 1], [10 * SENIORS, 10]])('beside %i busy steady namespaces, gives a busy senior as much time as %i of them', async (later, part) => {
+    const node = new Node()
+    const names = Array.from({ length: SENIORS + later }, (_, i) => `/${i}`)
+    for (const name of names) node.scheduler.steady.note(name, true)
+    await Promise.all(names.map(async name => { await node.flood(name, node.scheduler.serving(name), 6_000, 1) }))
+    expect(node.used['/0'] / node.used[`/${SENIORS}`] / part).toBeCloseTo(1, 0)
+  })
+
+  it('keeps the order of the steps of a namespace that becomes steady, and of one that ceases to be', async () => {
+    const node = new Node()
+    const { scheduler } = node
+    const share = scheduler.serving('/a')
+    for (const change of [() => { for (let use = 0; use < 3; use++, node.time += 1_000) scheduler.steady.note('/a') }, () => {
+      node.time += 2 * PERIOD_MS
+      scheduler.steady.note('/b')
+    }]) {
+      const order: number[] = []
+      const was = scheduler.steady.standingOf('/a') === 'new'
+      for (let n = 0; n < 6; n++) {
+        if (n === 3) change()
+        share.run(() => {
+          node.work('a', 1)
+          order.push(n)
+        })
+      }
+      await share.turn()
+      expect([order, scheduler.steady.standingOf('/a') === 'new']).toEqual([[0, 1, 2, 3, 4, 5], !was])
+    }
+  })
+
+  it('gives no credit for idleness', async () => {
+    const node = new Node()
+    const early = ['/a', '/b'].map(async name => { await node.flood(name, node.scheduler.serving(name), 900) })
+    while (node.time < 600) await new Promise(resolve => { setImmediate(resolve) })
+    await Promise.all([...early, node.flood('late', node.scheduler.serving('/late'), 900)])
+    expect(Math.abs(node.used.late - 100)).toBeLessThan(10)
+  })
+
+  it.each([[1, 8], [8, 1]])('gives %i namespaces with upkeep a quarter against %i that serve', async (upkeeps, servings) => {
+    const node = new Node()
+    const { scheduler } = node
+    await Promise.all([
+      ...Array.from({ length: servings }, async (_, i) => { await node.flood('serving', scheduler.serving(`/${i}`), 800) }),
+      ...Array.from({ length: upkeeps }, async (_, i) => { await node.flood('upkeep', scheduler.upkeep(`/${i}`), 800) })
+    ])
+    expect(Math.abs(node.used.upkeep - 200)).toBeLessThan(15)
+  })
+
+  it('counts the upkeep of the promoted namespace as serving', async () => {
+    const node = new Node()
+    node.scheduler.promote('/0')
+    await Promise.all(Array.from({ length: 8 }, async (_, i) => { await node.flood(`${i}`, node.scheduler.upkeep(`/${i}`), 800) }))
+    expect(Math.abs(node.used[0] - 600)).toBeLessThan(15)
+  })
+
+  it('runs control first in each round, and the steps of a share in their order', async () => {
+    const { scheduler } = new Node()
+    const order: string[] = []
+    const share = scheduler.serving('/a')
+    share.run(() => order.push('first'))
+    const second = share.turn().then(() => order.push('second'))
+    share.run(() => order.push('third'))
+    scheduler.control(() => order.push('control'))
+    expect(share.isOver).toBe(true)
+    await second
+    await share.turn()
+    expect(order).toEqual(['control', 'first', 'second', 'third'])
+  })
+
+  it('runs steps although control never ends', async () => {
+    const node = new Node()
+    let isDone = false
+    const control = (): void => {
+      while (!node.scheduler.isRoundOver) node.work('control', 0.5)
+      if (!isDone) node.scheduler.control(control)
+    }
+    node.scheduler.control(control)
+    await node.flood('a', node.scheduler.serving('/a'), 300)
+    isDone = true
+    expect(node.used.a).toBeGreaterThan(120)
+  })
+})
