@@ -141,9 +141,9 @@ export default defineConfig({
       }
     },
     { files: ['src/**'], rules: { 'raftmesh/one-way-imports': 'error' } },
-    { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands,definitions}/*.ts'], rules: pure },
-    { files: ['src/lineage/**/*.ts'], excludeFiles: ['src/lineage/claims.ts'], rules: pure },
+    { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/addons/pool/planne*.ts', 'src/kv/{rules,commands,definitions}/*.ts'], rules: pure },
+    { files: ['src/recovery/lineage/**/*.ts'], excludeFiles: ['src/recovery/lineage/claims.ts'], rules: pure },
     // These rules ask other members in the middle of a decision.
-    { files: ['src/lineage/claims.ts'], rules: pureAsync }
+    { files: ['src/recovery/lineage/claims.ts'], rules: pureAsync }
   ]
 })

@@ -9,10 +9,11 @@ if (missing !== undefined) throw new Error(`${missing} does not exist: correct i
 
 /** Keeps the transformed sources on disk. Transforming them takes each run of Vitest 10 to 20 s. */
 const experimental = { fsModuleCache: true }
-const CAPTURE_WARNINGS = 'test/support/capture-warnings.ts'
+/** Tests import modules past the entry points, which load the polyfill. */
+const SETUP = ['src/base/polyfill.ts', 'test/support/capture-warnings.ts']
 
 const long = {
-  alias, experimental, globalSetup: 'integration/support/bundle.ts', setupFiles: CAPTURE_WARNINGS, maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000
+  alias, experimental, globalSetup: 'integration/support/bundle.ts', setupFiles: SETUP, maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000
 }
 
 /** Returns the files of a folder, without those of one subfolder. The mode `quick` leaves out the slow files, and `slow` all others. */
@@ -32,13 +33,13 @@ export default defineConfig(({ mode }) => ({
         // No real network, clock or disk (storage tests use a temporary directory). The files share their modules: loading them anew for each file
         // took half of the time.
         test: {
-          name: 'unit', alias, experimental, ...filesOf(mode, 'test', 'simulation'), setupFiles: ['test/support/property-seed.ts', CAPTURE_WARNINGS],
+          name: 'unit', alias, experimental, ...filesOf(mode, 'test', 'simulation'), setupFiles: ['test/support/property-seed.ts', ...SETUP],
           isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 120_000
         }
       },
       {
         test: {
-          name: 'simulation', experimental, ...filesOf(mode, 'test/simulation'), setupFiles: CAPTURE_WARNINGS,
+          name: 'simulation', experimental, ...filesOf(mode, 'test/simulation'), setupFiles: SETUP,
           isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 300_000
         }
       },
@@ -50,7 +51,7 @@ export default defineConfig(({ mode }) => ({
           experimental,
           ...filesOf(mode, 'integration', 'long'),
           globalSetup: 'integration/support/bundle.ts',
-          setupFiles: CAPTURE_WARNINGS,
+          setupFiles: SETUP,
           isolate: false,
           maxWorkers: 3,
           sequence: { groupOrder: 1 },
@@ -68,7 +69,7 @@ export default defineConfig(({ mode }) => ({
       {
         test: {
           ...long, name: 'spawned', include: SPAWNED, exclude: mode === 'slow' ? ['integration/long/**'] : [],
-          setupFiles: ['integration/support/spawn-instead.ts', CAPTURE_WARNINGS], testTimeout: 180_000, maxWorkers: 2
+          setupFiles: ['integration/support/spawn-instead.ts', ...SETUP], testTimeout: 180_000, maxWorkers: 2
         }
       }
     ]

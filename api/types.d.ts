@@ -1,5 +1,4 @@
 declare module 'raftmesh' {
-  const ANNOUNCE_STOP: any;
   const ON_RESULT: any;
   const ON_SKIPPED: any;
   const SECRET: any;
@@ -20,9 +19,7 @@ declare module 'raftmesh' {
   import type { ServiceMap } from '@libp2p/interface';
   import type { TypedEventTarget } from '@libp2p/interface';
   import type { Upgrader } from '@libp2p/interface';
-  type JournaledStore = any;
   type OrderedDatastore = any;
-  type RootLevel = any;
   export {};
   export interface AbortOptions {
     signal?: AbortSignal | undefined;
@@ -37,7 +34,6 @@ declare module 'raftmesh' {
   }, options: {
     signal: AbortSignal;
   }) => boolean | Promise<boolean>;
-  export type Applies = CommandTarget;
   export interface ApplyOptions extends AbortOptions {
     needsVersion?: number | undefined;
   }
@@ -235,14 +231,6 @@ declare module 'raftmesh' {
     } | undefined;
     operatorToken?: string | undefined;
     accessToken?: string | undefined;
-  }
-  export interface Clock {
-    now: () => number;
-    wall: () => number;
-    setTimer: (ms: number, fire: () => void) => Timer;
-    setImmediate: (fire: () => void) => Timer;
-    afterReactions?: ((fire: () => void) => void) | undefined;
-    busyMs?: (() => number) | undefined;
   }
   export class ClosedError extends RaftMeshError {
     static readonly name: string;
@@ -638,9 +626,7 @@ declare module 'raftmesh' {
   }
   class EncryptionKey {
     readonly id: string;
-    get idBytes(): Uint8Array;
     get [SECRET](): Uint8Array;
-    derive(use: string, salt: Uint8Array, context?: ReadonlyArray<string | Uint8Array>): Uint8Array;
   }
   export type { EncryptionKey };
   export class EncryptionKeyError extends RaftMeshError {
@@ -953,7 +939,7 @@ declare module 'raftmesh' {
   export interface JsonPage<T> extends Omit<Page, 'rows'> {
     readonly rows: ReadonlyArray<JsonRow<T>>;
   }
-  export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue, 'name' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete' | 'promote' | 'promoteAll'> {
+  export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue, 'name' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete' | 'promote' | 'promoteAll'> {
     push: (value: Input, options?: PushOptions) => Promise<Pushed>;
     pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>;
     pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T, Result>>>;
@@ -1091,7 +1077,6 @@ declare module 'raftmesh' {
     add(secret: Secret): string;
     use(id: string): void;
     drop(id: string): void;
-    onChange(listener: () => void): () => void;
   }
   export interface KeyRingInit {
     readonly keys: readonly Secret[];
@@ -1100,11 +1085,9 @@ declare module 'raftmesh' {
   export interface KeyValue {
     readonly namespace: string;
     set: (key: Key, value: Value, options?: SetOptions) => Promise<Written>;
-    setJson: (key: Key, value: unknown, options?: SetOptions) => Promise<Written>;
     increment: (key: Key, by?: number, options?: IncrementOptions) => Promise<Incremented>;
     get: (key: Key, options?: ReadOptions) => Promise<Uint8Array | undefined>;
     getText: (key: Key, options?: ReadOptions) => Promise<string | undefined>;
-    getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>;
     read: (key: Key, options?: ReadOptions) => Promise<ReadResult>;
     delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>;
     deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>;
@@ -1403,15 +1386,7 @@ declare module 'raftmesh' {
   class NodeStore implements AsyncDisposable {
     readonly dataDir: string;
     readonly datastore: OrderedDatastore;
-    readonly store: JournaledStore;
-    readonly level: RootLevel;
-    static open(dataDir: string, options?: NodeStoreOptions, { keepFormat }?: {
-      keepFormat?: boolean | undefined;
-    }): Promise<NodeStore>;
     peerId(): Promise<string | undefined>;
-    bindPeerId(peerId: string): Promise<void>;
-    checkDirectory(): Promise<'whole' | 'moved' | 'lost'>;
-    [ANNOUNCE_STOP](withinMs: number): void;
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
   }
@@ -1440,8 +1415,6 @@ declare module 'raftmesh' {
     readonly lastIndex: number;
   }
   export type OnSplit = 'keep-both' | 'winner' | 'last-writer' | SplitFunction;
-  export type Once = CommandSession;
-  export type OnceOptions = SessionCommandOptions;
   export interface OpenBackupsOptions extends BackupStoreOptions {
     readonly encryptionKey?: JoinOptions['encryptionKey'];
   }
@@ -1686,7 +1659,6 @@ declare module 'raftmesh' {
     peek(options?: PeekOptions): Promise<QueueEntry[]>;
     list(state: QueueState, options?: PeekOptions): Promise<QueueEntryDetails[]>;
     counts(options?: AbortOptions): Promise<QueueCounts>;
-    length(options?: AbortOptions): Promise<QueueLength>;
     settings(options?: AbortOptions): Promise<QueueSettings>;
     configure(settings: Changes<Removable<Omit<QueueSettings, 'keep' | 'keepDead'> & Record<'keep' | 'keepDead', KeepSetting<Duration>>>>, options?: WriteOptions): Promise<void>;
     limits(options?: AbortOptions): Promise<QueueLimits>;
@@ -1702,7 +1674,10 @@ declare module 'raftmesh' {
     delete(options?: WriteOptions): Promise<number>;
   }
   export type { Queue };
-  export interface QueueCounts extends QueueLength {
+  export interface QueueCounts {
+    readonly ready: number;
+    readonly taken: number;
+    readonly dead: number;
     readonly delayed: number;
     readonly blocked?: number | undefined;
     readonly paused: boolean;
@@ -1758,11 +1733,6 @@ declare module 'raftmesh' {
     readonly dropped?: DropReason | undefined;
     readonly finishedAt?: number | undefined;
     readonly place?: number | undefined;
-  }
-  export interface QueueLength {
-    readonly ready: number;
-    readonly taken: number;
-    readonly dead: number;
   }
   export interface QueueLimits {
     readonly concurrency: number;
@@ -1833,9 +1803,7 @@ declare module 'raftmesh' {
     readonly privateKey: PrivateKey;
     readonly registrar: Registrar;
     readonly connectionManager: ConnectionManager;
-    readonly upgrader: Pick<Upgrader, 'getStreamMuxers'> & {
-      readonly getConnectionEncrypters?: Upgrader['getConnectionEncrypters'] | undefined;
-    };
+    readonly upgrader: Pick<Upgrader, 'getConnectionEncrypters' | 'getStreamMuxers'>;
     readonly addressManager: AddressManager;
     readonly peerStore: PeerStore;
     readonly contentRouting: ContentRouting;
@@ -2190,9 +2158,6 @@ declare module 'raftmesh' {
     election?: Duration | undefined;
     request?: Duration | undefined;
   }
-  export interface Timer {
-    cancel: () => void;
-  }
   export class TooLargeError extends InvalidArgumentError {
     static readonly name: string;
   }
@@ -2333,15 +2298,11 @@ declare module 'raftmesh' {
   }
   export function createNode(options?: CreateNodeOptions): Promise<RaftNode>;
   export function generateEncryptionKey(): string;
-  export const generateKey: typeof generateEncryptionKey;
   export function importEntries(target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<EntryToImport>, options?: ImportOptions): Promise<number>;
   export function migrateNode(options: MigrateOptions): Promise<Migrated>;
   export function migrationReport(options: MigrationReportOptions): Promise<MigrationReport>;
-  export const once: typeof openCommandSession;
   export function openBackups(place: string, options?: OpenBackupsOptions): Backups;
-  export function openCommandSession(group: CommandTarget, { signal, clock }?: AbortOptions & {
-    clock?: Clock | undefined;
-  }): Promise<CommandSession>;
+  export function openCommandSession(group: CommandTarget, options?: AbortOptions): Promise<CommandSession>;
   export function openNodeStore(dataDir: string, options?: NodeStoreOptions): Promise<NodeStore>;
   export function parseEntries(source: AsyncIterable<Uint8Array | string>, options?: ParseEntriesOptions): AsyncGenerator<ImportedEntry>;
   export const presets: Readonly<Record<Preset, Readonly<Record<keyof TimeoutOptions, number>>>>;
@@ -2404,7 +2365,6 @@ declare module 'raftmesh/keyv' {
 declare module 'raftmesh/nestjs' {
   import type { DynamicModule } from '@nestjs/common';
   import type { FactoryProvider } from '@nestjs/common';
-  import type { ModulesContainer } from '@nestjs/core';
   import { ClientOptions } from 'raftmesh';
   import { CreateNodeOptions } from 'raftmesh';
   import { DrainOptions } from 'raftmesh';
@@ -2416,7 +2376,6 @@ declare module 'raftmesh/nestjs' {
   import { RunOptions } from 'raftmesh';
   import { StandardSchema } from 'raftmesh';
   import { StopOptions } from 'raftmesh';
-  type RunningNode = any;
   export {};
   export function CronHandler(name: string, options: CronHandlerOptions): MethodDecorator;
   export interface CronHandlerOptions extends Omit<JobOptions, 'data' | 'paused'>, Pick<RunOptions, 'concurrency' | 'ttl'> {
@@ -2440,7 +2399,6 @@ declare module 'raftmesh/nestjs' {
     message?: string | undefined;
   }>;
   export class RaftmeshHealthIndicator {
-    constructor(running: RunningNode, modules?: ModulesContainer);
     isHealthy<Key extends string>(key: Key, options?: HealthOptions): Promise<RaftmeshHealth<Key>>;
   }
   export class RaftmeshModule {
@@ -2714,7 +2672,6 @@ declare module 'raftmesh/spawn' {
   import { QueueFailure } from 'raftmesh';
   import { QueueItem } from 'raftmesh';
   import { QueueItemStatus } from 'raftmesh';
-  import { QueueLength } from 'raftmesh';
   import { QueueLimits } from 'raftmesh';
   import { QueueOperation } from 'raftmesh';
   import { QueueSettings } from 'raftmesh';
@@ -3045,7 +3002,6 @@ declare module 'raftmesh/spawn' {
   export { QueueFailure };
   export { QueueItem };
   export { QueueItemStatus };
-  export { QueueLength };
   export { QueueLimits };
   export { QueueOperation };
   export { QueueSettings };

@@ -1,6 +1,6 @@
 // @ts-check
 // Writes the API reference from the doc comments: `node scripts/api-reference.js DIRECTORY`. It replaces the contents of the directory.
-import { resolve, sep } from 'node:path'
+import { basename, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Application, Converter, DeclarationReflection, PackageJsonReader, ReflectionKind, TSConfigReader } from 'typedoc'
 
@@ -9,14 +9,14 @@ const root = fileURLToPath(new URL('..', import.meta.url)).replaceAll(sep, '/')
 const [directory] = process.argv.slice(2)
 if (directory === undefined) throw new Error('Name the directory for the reference, or use "npm run docs:api"')
 
-const SUBPATHS = ['gateway', 'keyv', 'nestjs', 'node-cron', 'spawn', 'testing']
+const FOLDERS = ['addons/gateway', 'addons/keyv', 'addons/nestjs', 'addons/node-cron', 'spawn', 'testing']
 /** The names under which programs import the entry points, by the names that TypeDoc derives from their files. */
-const MODULES = new Map([['index', 'raftmesh'], ...SUBPATHS.map(name => /** @type {const} */ ([name, `raftmesh/${name}`]))])
+const MODULES = new Map([['index', 'raftmesh'], ...FOLDERS.map(name => /** @type {const} */ ([name, `raftmesh/${basename(name)}`]))])
 
 /** @type {import('typedoc').TypeDocOptions & import('typedoc-plugin-markdown').PluginOptions} */
 const options = {
   name: 'API reference',
-  entryPoints: ['src/index.ts', ...SUBPATHS.map(name => `src/${name}/index.ts`)].map(path => root + path),
+  entryPoints: ['src/index.ts', ...FOLDERS.map(name => `src/${name}/index.ts`)].map(path => root + path),
   tsconfig: `${root}tsconfig.package.json`,
   plugin: ['typedoc-plugin-markdown'],
   out: resolve(directory),

@@ -24,7 +24,7 @@ const { output } = await build({
   plugins: [{
     name: 'embedded-files',
     // The package lacks the sources of the dashboard. scripts/embed-files.js has put them into this module.
-    load: { filter: { id: /[\\/]gateway[\\/]package-files\.ts$/ }, handler: () => readFileSync('dist/src/gateway/package-files.js', 'utf8') }
+    load: { filter: { id: /[\\/]gateway[\\/]package-files\.ts$/ }, handler: () => readFileSync('dist/src/addons/gateway/package-files.js', 'utf8') }
   }, {
     name: 'keep-urls',
     // A module that reads a file beside it must still find it. All files of the bundle are one folder below dist/src.

@@ -1,9 +1,9 @@
-// Replaces the compiled src/gateway/package-files.ts, which reads the dashboard and the version from the disk, with a module that contains
+// Replaces the compiled src/addons/gateway/package-files.ts, which reads the dashboard and the version from the disk, with a module that contains
 // them. A program that bundles raftmesh takes no files along, and would find its own package.json.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 
-const DASHBOARD = 'src/gateway/dashboard/'
-const MODULE = 'dist/src/gateway/package-files.js'
+const DASHBOARD = 'src/addons/gateway/dashboard/'
+const MODULE = 'dist/src/addons/gateway/package-files.js'
 
 const names = readdirSync(DASHBOARD).filter(name => /\.(html|css|js|svg)$/.test(name))
 const files = Object.fromEntries(names.map(name => [DASHBOARD + name, readFileSync(DASHBOARD + name, 'utf8')]))

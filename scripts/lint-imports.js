@@ -2,17 +2,18 @@
 // A plugin for oxlint: every file of src/ has a room in rooms.js, and its imports point one way.
 import { dirname, posix, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { fences, layers } from './rooms.js'
+import { common, fences, layers } from './rooms.js'
 
 const SOURCES = `${dirname(dirname(fileURLToPath(import.meta.url)))}/src`
 const order = Object.keys(layers)
+const innermostFirst = order.toSorted((a, b) => b.length - a.length)
 
 /** Returns the layer of a file, and the position of its room there. The position is -1 if the file has no room. */
 function placeOf (/** @type {string} */ file) {
-  const [layer = '', ...rest] = file.split('/')
+  const layer = innermostFirst.find(layer => `${file}/`.startsWith(`${layer}/`)) ?? ''
   const rooms = layers[layer]?.rooms ?? (layer in layers ? ['.'] : [])
-  const own = rooms.indexOf(rest.join('/'))
-  return { layer, room: own !== -1 ? own : rooms.indexOf(posix.dirname(rest.join('/'))) }
+  const rest = file.slice(layer.length + 1)
+  return { layer, room: rooms.indexOf(rooms.includes(rest) ? rest : posix.dirname(rest)) }
 }
 
 /**
@@ -30,7 +31,7 @@ export function objectionTo (file, specifier) {
   const fence = fences.find(({ path, only }) => imported.startsWith(path) && !only.some(allowed => file.startsWith(allowed)))
   if (fence !== undefined) return fence.why
   if (from.layer === to.layer) return to.room > from.room ? 'its room is above this one' : undefined
-  const isUsed = ['secrets.ts', 'errors.ts', 'base', ...layers[from.layer]?.uses ?? []].includes(to.layer)
+  const isUsed = [...common, ...layers[from.layer]?.uses ?? order].includes(to.layer)
   const isBelow = order.indexOf(to.layer) < order.indexOf(from.layer)
   return isUsed && isBelow ? undefined : `${from.layer} does not use ${to.layer}`
 }

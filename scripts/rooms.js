@@ -2,76 +2,77 @@
 // The folders of src/ in the order in which they may import each other. scripts/lint-imports.js checks every import against this file.
 
 /**
- * The layers, the lowest first. A layer may import `secrets.ts`, `errors.ts`, `base/` and the layers in its `uses`.
+ * The layers, the lowest first. A layer is a file or a folder, without the other layers inside that folder. It may import the layers
+ * before it. If it has `uses`, it may import only those, and the layers in `common`.
  *
  * `rooms` lists the folders of a layer, the lowest first. A file may import from its own room and from those before it. `.` is the layer's
  * own folder. An entry point, such as `index.ts`, is a room of its own.
  *
- * @type {Record<string, { uses: string[], rooms?: string[] }>}
+ * @type {Record<string, { uses?: string[], rooms?: string[] }>}
  */
 export const layers = {
-  'secrets.ts': { uses: [] },
-  'errors.ts': { uses: [] },
-  'raft': { uses: [] },
-  'base': { uses: ['raft'], rooms: ['async', '.', 'memory', 'load'] },
+  'secrets.ts': {},
+  'errors.ts': {},
+  'raft': {},
+  'base': { rooms: ['async', '.', 'memory'] },
+  'scheduling': {},
   'crypto': { uses: [] },
-  'libp2p': { uses: [] },
+  'mesh/libp2p': { uses: [] },
   'storage': { uses: ['raft', 'crypto'], rooms: ['.', 'directory', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts'] },
-  'wire': {
-    uses: ['raft', 'crypto', 'libp2p', 'storage'],
-    rooms: ['.', 'stream', 'link/pb', 'link', 'command/pb', 'command', 'index.ts']
-  },
-  'machine': {
-    uses: ['raft', 'storage'],
-    rooms: ['kv/commands', '.', 'kv/rules', 'kv/definitions', 'kv/history', 'kv/rows', 'kv/store', 'kv', 'index.ts']
-  },
+  'wire': { rooms: ['.', 'stream', 'link/pb', 'link', 'command/pb', 'command', 'index.ts'] },
+  'kv/commands': { uses: [] },
+  'machine': { uses: ['raft', 'storage', 'kv/commands'] },
+  'kv': { uses: ['raft', 'storage', 'kv/commands', 'machine'], rooms: ['rules', 'definitions', 'history', 'rows', 'store', '.', 'index.ts'] },
   'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
-  'lineage': { uses: ['raft', 'wire'] },
+  'recovery/lineage': { uses: ['raft', 'wire'] },
   'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure', '.'] },
-  'backup': { uses: ['raft', 'lineage', 'crypto', 'storage', 'machine'], rooms: ['.', 'store'] },
-  'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
-  'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes'] },
-  'pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },
-  'protocol': { uses: ['raft', 'lineage', 'crypto', 'wire', 'machine', 'engine', 'formation', 'recipes', 'api'] },
-  'access': { uses: ['raft', 'lineage', 'wire', 'machine', 'formation', 'recipes', 'api', 'protocol'] },
-  'net': { uses: ['crypto', 'libp2p', 'storage', 'wire', 'formation', 'api', 'protocol'], rooms: ['peers', 'dht', 'relay/pb', 'relay', 'bootstrap', '.'] },
-  'handle': { uses: ['wire', 'machine', 'recipes', 'api', 'protocol', 'access'], rooms: ['kv-operations.ts', 'json', '.'] },
-  'kv-service': { uses: ['raft', 'wire', 'machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'], rooms: ['leader', 'local'] },
-  'client': { uses: ['lineage', 'crypto', 'wire', 'formation', 'backup', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'] },
-  'node': {
-    uses: [
-      'raft', 'lineage', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool', 'protocol', 'access', 'net',
-      'handle', 'kv-service', 'client'
-    ],
-    rooms: [
-      'restore', 'space', 'health', 'backups', 'context', 'leader', 'merge', 'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests',
-      'member', 'service'
-    ]
+  'backup': { uses: ['raft', 'crypto', 'storage', 'machine', 'kv', 'recovery/lineage'], rooms: ['.', 'store'] },
+  'recipes': {
+    uses: ['kv/commands', 'machine', 'kv'],
+    rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.']
   },
-  'gateway': {
-    uses: ['machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'handle', 'kv-service', 'node'],
-    rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
+  'api': {},
+  'addons/pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },
+  'requests/protocol': {},
+  'access': {},
+  'mesh': {
+    uses: ['crypto', 'mesh/libp2p', 'storage', 'wire', 'formation', 'api', 'requests/protocol'],
+    rooms: ['peers', 'dht', 'relay/pb', 'relay', 'bootstrap', '.']
   },
-  'create-node.ts': { uses: ['libp2p', 'storage', 'formation', 'api', 'pool', 'net', 'node', 'gateway'] },
-  'offline': {
-    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'access', 'net', 'client', 'node', 'create-node.ts'],
-    rooms: ['.', 'migration', 'format-1', 'inspect.ts', 'migrate.ts']
+  'requests/handle': {
+    uses: ['wire', 'kv/commands', 'machine', 'kv', 'recipes', 'api', 'requests/protocol', 'access'],
+    rooms: ['kv-operations.ts', 'json', '.']
   },
-  'handle-types.ts': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'recipes', 'api'] },
-  'deprecated.ts': { uses: ['crypto', 'recipes'] },
-  'index.ts': {
-    uses: ['crypto', 'storage', 'machine', 'formation', 'backup', 'recipes', 'api', 'net', 'node', 'create-node.ts', 'offline', 'handle-types.ts', 'deprecated.ts']
-  },
-  'spawn': { uses: ['crypto', 'recipes', 'api', 'protocol', 'pool', 'access', 'handle', 'kv-service', 'client', 'node', 'create-node.ts', 'handle-types.ts'] },
-  'keyv': { uses: ['recipes'] },
-  'nestjs': { uses: ['recipes', 'node', 'create-node.ts', 'index.ts', 'spawn'] },
-  'node-cron': { uses: ['recipes'] },
-  'testing': { uses: ['raft', 'machine', 'recipes', 'api', 'node', 'create-node.ts'] },
-  'cli': {
-    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'protocol', 'handle', 'net', 'client', 'node', 'gateway', 'create-node.ts', 'offline'],
-    rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts']
-  }
+  'kv/leader': {},
+  'kv/local': {},
+  'requests/client': {},
+  'recovery/restore': {},
+  'health': { rooms: ['space', '.'] },
+  'backup/schedule': {},
+  'member/context': {},
+  'member/leader': {},
+  'recovery/merge': {},
+  'member/membership': {},
+  'member/damage': {},
+  'backup/member': {},
+  'requests/member': {},
+  'backup/member/scheduled-backups.ts': {},
+  'member': {},
+  'node': { rooms: ['control', 'reports', 'pools', 'readiness', 'stop', '.'] },
+  'addons/gateway': { rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts'] },
+  'create-node.ts': {},
+  'recovery/offline': { rooms: ['.', 'migration', 'format-1', 'inspect.ts', 'migrate.ts'] },
+  'handle-types.ts': {},
+  'index.ts': {},
+  'spawn': {},
+  'addons/keyv': { uses: ['recipes'] },
+  'addons/node-cron': { uses: ['recipes'] },
+  'addons/nestjs': { uses: ['recipes', 'node', 'create-node.ts', 'index.ts', 'spawn'] },
+  'testing': { uses: ['raft', 'machine', 'kv', 'recipes', 'api', 'node', 'create-node.ts'] },
+  'cli': { rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts'] }
 }
+
+export const common = ['secrets.ts', 'errors.ts', 'base', 'scheduling']
 
 /**
  * Files and folders that only some others may import. All paths are relative to src/, and match by their beginning.
@@ -80,14 +81,30 @@ export const layers = {
  */
 export const fences = [
   ...['tuning', 'noise-shortcuts', 'yamux-shortcuts', 'guarded-muxers'].map(name => {
-    return { path: `libp2p/${name}.ts`, only: ['libp2p/'], why: 'get patches from libp2p/patches.ts, which has their switch' }
+    return { path: `mesh/libp2p/${name}.ts`, only: ['mesh/libp2p/'], why: 'get patches from mesh/libp2p/patches.ts, which has their switch' }
   }),
   {
     path: 'base/memory/free.ts',
-    only: ['wire/', 'storage/', 'libp2p/', 'crypto/aead.ts', 'machine/kv/store/kv-tables.ts'],
+    only: ['wire/', 'storage/', 'mesh/libp2p/', 'crypto/aead.ts', 'kv/store/kv-tables.ts'],
     why: 'a freed buffer reads as empty, without an error'
   },
-  { path: 'offline/format-1/', only: ['offline/format-1/', 'offline/migrate.ts'], why: 'only the migration reads format 1' },
-  { path: 'client/', only: ['client/', 'node/service/', 'offline/', 'spawn/', 'cli/'], why: 'a member does not know clients: the assembly gives it one' },
-  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'lineage/', 'formation/', 'net/', 'node/', 'offline/', 'index.ts', 'handle-types.ts'], why: 'commands do not know links' }
+  {
+    path: 'recovery/offline/format-1/',
+    only: ['recovery/offline/format-1/', 'recovery/offline/migrate.ts'],
+    why: 'only the migration reads format 1'
+  },
+  {
+    path: 'requests/client/',
+    only: ['requests/client/', 'node/', 'recovery/offline/', 'spawn/', 'cli/'],
+    why: 'a member does not know clients: the assembly gives it one'
+  },
+  { path: 'addons/', only: ['addons/', 'node/', 'create-node.ts', 'spawn/', 'cli/'], why: 'only the assembly and the tools know addons' },
+  {
+    path: 'wire/link/',
+    only: [
+      'wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'mesh/', 'recovery/', 'health/', 'member/', 'requests/member/', 'node/', 'index.ts',
+      'handle-types.ts'
+    ],
+    why: 'commands do not know links'
+  }
 ]

@@ -24,7 +24,7 @@ export type { EventLog, EventLogOptions, EventReadOptions, FollowOptions } from 
 export type { Listening, LogEvent, LogMessage } from './recipes/event-log/event-log-listening.js'
 export type { Permit, Semaphore } from './recipes/lock/semaphore.js'
 export type {
-  ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem, QueueLength, QueueSettings,
+  ConsumeOptions, DeadLetters, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueItem, QueueSettings,
   ReleaseOptions, TakenItems, FailOptions, ItemOptions, NewItem, PurgeOptions, QueueCounts, QueueEntryDetails, QueueFailure, QueueLimits,
   QueueState, RetryOptions
 } from './recipes/queue/queue.js'

@@ -1,6 +1,6 @@
 /** An application with a node of either kind. It keeps a handle for each of its namespaces, or for each tenant of a pool. */
 import { serve } from '../../test/support/rpc.js'
-import { keyOption } from '../../src/api/protections.js'
+import { keyOption } from '../support/key-option.js'
 import type { Client, Cluster, RaftNode } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 

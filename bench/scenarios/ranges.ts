@@ -7,7 +7,7 @@ import { figure, table } from '../../test/support/table.js'
 import { measure } from '../support/measure.js'
 import { randomValue } from '../support/random-value.js'
 import { secretsFor } from '../support/secrets.js'
-import { keyOption } from '../../src/api/protections.js'
+import { keyOption } from '../support/key-option.js'
 import type { Cluster } from '../../src/index.js'
 import type { BenchOptions } from '../support/options.js'
 

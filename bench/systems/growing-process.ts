@@ -5,7 +5,7 @@ import { createNode } from '../../src/index.js'
 import { serve } from '../../test/support/rpc.js'
 import { MARK_KEY, ORDERS_AT_A_TIME, orderValue, repeat, startQuietWriter, stockPair, waitFor, writeStock, writeValues } from '../support/growth-load.js'
 import { tuneIfAsked } from '../support/tuned.js'
-import { keyOption } from '../../src/api/protections.js'
+import { keyOption } from '../support/key-option.js'
 import type { Client, Cluster, JoinOptions, RaftNode } from '../../src/index.js'
 import type { Pair, QuietResult } from '../support/growth-load.js'
 
@@ -73,7 +73,7 @@ const methods = {
       await repeat(count, ORDERS_AT_A_TIME, async () => await queue.push(orderValue()))
       await waitFor('the end of all orders', async () => {
         if (handled < count) return false
-        const { ready, taken } = await queue.length()
+        const { ready, taken } = await queue.counts()
         return ready + taken === 0
       })
       stop.abort()

@@ -1,6 +1,6 @@
 /** The systems that an application of the part `hosted` can use, behind one interface. Each imports its library only when it starts. */
 import { randomValue } from '../support/random-value.js'
-import { keyOption } from '../../src/api/protections.js'
+import { keyOption } from '../support/key-option.js'
 import type { Client, Cluster } from '../../src/index.js'
 
 export type Kind = 'createNode' | 'spawnNode' | 'etcd' | 'bullmq'

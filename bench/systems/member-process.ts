@@ -22,7 +22,7 @@ const methods: MemberMethods = {
   },
   // Imported late, so that the other parts measure the memory of a node without a gateway.
   serveHttp: async options =>
-    url ??= (await (await import('../../src/addons/gateway/index.js')).serveHttp(node(), { ...options, secret: false })).url,
+    url ??= (await (await import('raftmesh/gateway')).serveHttp(node(), { ...options, secret: false })).url,
   startLoopDelay: async () => { endLoopDelay = watchLoopDelay() },
   endLoopDelay: async () => {
     if (endLoopDelay === undefined) throw new Error('The event loop is not being watched: call startLoopDelay first')

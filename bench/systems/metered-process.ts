@@ -5,7 +5,7 @@ import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
 import { serve } from '../../test/support/rpc.js'
 import { randomValue } from '../support/random-value.js'
-import { keyOption } from '../../src/api/protections.js'
+import { keyOption } from '../support/key-option.js'
 import type { Cluster, Lock, RaftNode } from '../../src/index.js'
 
 export type Call = 'write' | 'read' | 'lock' | 'job'

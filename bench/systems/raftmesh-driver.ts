@@ -1,6 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { createNode } from '../../src/index.js'
-import { keyOption } from '../../src/api/protections.js'
+import { keyOption } from '../support/key-option.js'
 import type { Driver, RaftmeshTarget } from './driver.js'
 import type { Client, RaftNode } from '../../src/index.js'
 

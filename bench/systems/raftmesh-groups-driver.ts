@@ -1,7 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { createNode } from '../../src/index.js'
 import { RaftmeshDriver } from './raftmesh-driver.js'
-import { keyOption } from '../../src/api/protections.js'
+import { keyOption } from '../support/key-option.js'
 import type { Driver, GroupsTarget } from './driver.js'
 
 /** Number of clients that look for their leader at the same time. */

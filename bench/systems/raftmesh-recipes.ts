@@ -32,7 +32,7 @@ export async function openQueue (target: RaftmeshTarget, { concurrency, onJob, o
   return {
     push: async value => await queue.push(value),
     unfinished: async () => {
-      const { ready, taken } = await queue.length()
+      const { ready, taken } = await queue.counts()
       return ready + taken
     },
     [Symbol.asyncDispose]: async () => {

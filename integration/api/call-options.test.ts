@@ -54,7 +54,6 @@ describe('the option barrier', () => {
       const reads = [
         async (key: string) => JSON.parse(new TextDecoder().decode(await handle.get(key, { barrier }))),
         async (key: string) => JSON.parse(await handle.getText(key, options) ?? 'null'),
-        async (key: string) => await handle.getJson(key, options),
         async (key: string) => await handle.json().get(key, options),
         async (key: string) => (await handle.keys({ prefix: key, ...options }))[0]
       ]
@@ -110,7 +109,7 @@ describe('the option peer', () => {
 
   it('reaches a member by its address alone', async () => {
     await using lone = await createNode()
-    expect(await lone.client(NS).getJson('key', { peer: nodes.all[1].addresses()[0] })).toBe('value')
+    expect(await lone.client(NS).json().get('key', { peer: nodes.all[1].addresses()[0] })).toBe('value')
   })
 
   it('is refused by members and their sessions, by clientFor, and if it names no peer', async () => {

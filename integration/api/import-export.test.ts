@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { parseCommand } from '../../src/cli/args.js'
 import { exportData } from '../../src/cli/commands/export.js'
 import { importData } from '../../src/cli/commands/import.js'
-import { createNode, ProtocolVersionError } from '../../src/index.js'
+import { createNode } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Parsed } from '../../src/cli/command.js'
 import type { KvHandle } from '../../src/requests/handle/handle.js'
@@ -164,14 +164,5 @@ describe('ttls', () => {
     pipeIn('{"key":"brief","value":"1","ttl":"20ms"}')
     await run('import', '-')
     await expect.poll(async () => await cluster.get('brief'), { timeout: 20_000 }).toBeUndefined()
-  })
-
-  it('are left out with a warning if the member is too old to report them', async () => {
-    await cluster.set('old/a', '1', { ttl: HOUR })
-    const handle = cluster as unknown as KvHandle
-    const ask = handle.ask.bind(handle)
-    vi.spyOn(handle, 'ask').mockImplementation(async (query, options) => await ask({ ...query, ttls: undefined } as typeof query, options))
-    await expect(ttlsOf('old/')).rejects.toThrow(ProtocolVersionError)
-    expect(await run('export', '-', '--prefix', 'old/')).toEqual({ out: '{"key":"old/a","value":"1","export":"end"}\n', err: expect.stringContaining('too old to report ttls') })
   })
 })

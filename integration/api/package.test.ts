@@ -66,7 +66,7 @@ describe('the built package', () => {
     const file = join(directory, format === 'esm' ? 'bundle.mjs' : 'bundle.cjs')
     await build({ input: join(directory, 'app.mjs'), platform: 'node', external: ['classic-level'], output: { file, format, codeSplitting: false } })
     const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { version: string }
-    expect(JSON.parse(await node(file))).toEqual({ page: await readFile(join(root, 'src/gateway/dashboard/index.html'), 'utf8'), version })
+    expect(JSON.parse(await node(file))).toEqual({ page: await readFile(join(root, 'src/addons/gateway/dashboard/index.html'), 'utf8'), version })
   })
 
   it('has type declarations that compile without skipLibCheck', async () => {

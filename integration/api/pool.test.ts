@@ -37,7 +37,7 @@ describe('a pool', () => {
     await using outsider = await createNode({ bootstrap: nodes.get('b').node.addresses() })
     const pool = await outsider.pool(POOL, { replicas: 5 })
     await pool.list()
-    await expect.poll(async () => await pool.ready({ timeout: 200 }).catch(String), { timeout: 20_000 }).toContain('set the option replicas to 3')
+    await expect.poll(async () => await pool.ready({ timeout: 200 }).catch(String), { timeout: 20_000 }).toContain('set the option replicas (--replicas) to 3')
   })
 
   it('deletes a namespace, whose name is another group afterwards', async () => {

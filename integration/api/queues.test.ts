@@ -67,7 +67,7 @@ describe('a queue in a group', () => {
     const before = await client.barrier()
     await consume(queue, rounds * concurrency, () => {}, { concurrency })
     expect(await client.barrier() - before).toBeLessThan(rounds + 6)
-    expect(await queue.length()).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await queue.counts()).toMatchObject({ ready: 0, taken: 0, dead: 0 })
   })
 
   it('shares the entry of a round with a push of the same turn', async () => {

@@ -10,7 +10,7 @@ import { ConflictError, generateEncryptionKey, GroupFailedError, InvalidArgument
 import { Pipe } from '../../src/spawn/pipe.js'
 import { SpawnedNode as PipedNode } from '../../src/spawn/spawned-node.js'
 import { temporaryDirectory } from '../../test/storage/support.js'
-import type { Cluster, QueueItem } from '../../src/index.js'
+import type { Cluster, QueueItem, StateMachine } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
 const NS = '/raft/shop'
@@ -46,6 +46,16 @@ describe('a node in a child process', () => {
     await expect(spawnNode({ libp2p: {} } as object)).rejects.toThrow(/option libp2p cannot cross/)
     await expect(node.join('/raft/own', { machine: {} } as object)).rejects.toThrow(/option machine cannot cross/)
     await expect(spawnNode({ dataDir: 7 } as object)).rejects.toThrow(InvalidArgumentError)
+  })
+
+  it("passes a client's commands to a state machine of another node, in order", async () => {
+    await using host = await createNode({ dataDir: await temporaryDirectory() })
+    const machine: StateMachine = { apply: commands => commands.map(({ data }) => data), async * snapshot () {}, restore: async () => {} }
+    await (await host.join('/raft/echo', { machine, bootstrap: { mode: 'force' } })).ready()
+    await using client = node.client('/raft/echo', { peers: host.addresses() })
+    const done = await Promise.all([1, 2, 3].map(byte => client.apply(Uint8Array.of(byte))))
+    expect(done.map(({ index, result }) => [index - done[0].index, ...result])).toEqual([[0, 1], [1, 2], [2, 3]])
+    await expect(client.apply('text' as never)).rejects.toThrow(InvalidArgumentError)
   })
 
   it('uses a key from the moment in which the ring has it, and has no key in its arguments', async () => {
@@ -112,6 +122,19 @@ describe('a node in a child process', () => {
     const text = await (await fetch(`${server.url}/metrics`)).text()
     expect(text).toContain(`raft_queue_attempts_total{namespace="${NS}",queue="measured",outcome="done"} 1\n`)
     expect(text).toContain(`raft_queue_waiting_seconds_count{namespace="${NS}",queue="measured"} 1\n`)
+  })
+
+  it('counts the waiting calls of each client only until that client is closed', async () => {
+    const waiting = (): number | undefined => node.raft.stats().used.waitingCalls
+    const clients = ['/raft/absent/1', '/raft/absent/2'].map(namespace => node.client(namespace, { timeouts: { request: 60_000 } }))
+    const ended = Promise.allSettled(clients.flatMap(client => Array.from({ length: 200 }, async () => await client.keys())))
+    await vi.waitFor(() => { expect(waiting()).toBeGreaterThan(200) }, WAIT)
+    await clients[0].close()
+    await vi.waitFor(() => { expect(waiting()).toBeLessThan(200) }, WAIT)
+    expect(waiting()).toBeGreaterThan(0)
+    await clients[1].close()
+    await ended
+    await vi.waitFor(() => { expect(waiting()).toBe(0) }, WAIT)
   })
 
   it('is not ready, does not lead, and ends its calls while its child is frozen', async () => {

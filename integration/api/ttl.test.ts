@@ -37,7 +37,7 @@ describe('keys with a ttl', () => {
     await Promise.all([client.set('e/kept', 'v', { ttl: 50 }), client.set('e/kept', 'w')])
     const ttl = '300ms'
     await Promise.all([
-      client.set('e/1', 'v', { ttl }), client.setJson('e/2', {}, { ttl, version: 0 }), session.set('e/3', 'v', { ttl }),
+      client.set('e/1', 'v', { ttl }), client.json().set('e/2', {}, { ttl, version: 0 }), session.set('e/3', 'v', { ttl }),
       client.batch([{ type: 'set', key: 'e/4', value: 'v', ttl }]), client.txn({ then: [{ type: 'set', key: 'e/5', value: 'v', ttl }] }),
       client.json().batch([{ type: 'set', key: 'e/6', value: 1, ttl }]), client.json().update('e/7', () => 1, { ttl }),
       client.increment('e/8', 1, { ttl })

@@ -43,7 +43,7 @@ it('the advice of leave keeps the other namespaces of the node, and its last cop
   const [a, b] = nodes.all
   const [kept, shared] = await Promise.all(['/raft/kept', '/raft/shared', NS].map(async name => await a.join(name, alone)))
   await kept.set('key', 'value')
-  expect(await run(nodes, 'leave', NS)).toMatch(/only voter.*run "raftmesh destroy NS"$/)
+  expect(await run(nodes, 'leave', NS)).toMatch(/only voter.*"raftmesh destroy NS"/)
   expect(await run(nodes, 'destroy', NS, '--yes')).toBe(0)
   expect(await kept.get('key')).toBeDefined()
 

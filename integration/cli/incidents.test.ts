@@ -48,8 +48,8 @@ describe('an operator', () => {
       cluster.queue('due').pushMany(Array.from({ length: 400 }, () => ({ value: 'x', delay: 1 }))),
       ...queues.map(async queue => { await queue.configure({ keepDead: { count: 5 } }) })
     ])
-    await expect.poll(async () => await Promise.all(queues.map(async queue => (await queue.length()).dead)), wait).toEqual(queues.map(() => 5))
-    await expect.poll(async () => (await cluster.queue('due').length()).ready, wait).toBe(400)
+    await expect.poll(async () => await Promise.all(queues.map(async queue => (await queue.counts()).dead)), wait).toEqual(queues.map(() => 5))
+    await expect.poll(async () => (await cluster.queue('due').counts()).ready, wait).toBe(400)
     await cluster.queue('due').delete()
     expect((await cli('queue keep-dead NS dead0 --count 2')).out).toBe('keeps dead letters, at most 2\n')
     expect((await cli('queue keep-dead NS dead1 --all')).out).toBe('keeps all dead letters\n')
@@ -90,7 +90,7 @@ describe('a mistake', () => {
 
   it('with tls or a schedule is named', async () => {
     await expect(node.serveHttp({ tls: { cert: 'cert.pem', key: 'key.pem' } })).rejects.toThrow(/tls.cert .* not its name/)
-    await expect(node.serveHttp({ tls: { cert: '-----BEGIN X', key: '-----BEGIN Y' } })).rejects.toThrow(/option tls cannot be used/)
+    await expect(node.serveHttp({ tls: { cert: '-----BEGIN X', key: '-----BEGIN Y' } })).rejects.toThrow(/option tls .*cannot be used/)
     const job = { name: 'wrong', schedule: { pattern: '* * * * *' }, timeZone: 'UTC', delivery: 'at-most-once' }
     await expect(cluster.cron.add(job as never)).rejects.toThrow(/Pass the expression itself/)
   })

@@ -51,6 +51,6 @@ describe('the command line', () => {
     expect(await run('get', NS, 'colour', '--key-file', key)).toBe('green')
     await expect(run('get', NS, 'colour')).rejects.toThrow(EncryptionKeyError)
     await expect(run('members', NS, '--key-file', wrong)).rejects.toThrow(`${NS} is sealed with key`)
-    expect(await run('get', NS, 'colour').catch(errorText)).toContain("pass the namespace's key with --key-file")
+    expect(await run('get', NS, 'colour').catch(errorText)).toContain("pass the namespace's key (encryptionKey, --key-file")
   })
 })

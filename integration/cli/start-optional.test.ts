@@ -29,7 +29,7 @@ it('names the flag if another replica runs without a namespace', async () => {
   try {
     updated = new CliNode(join(directory, 'new'), [...shop, '--namespace', '/raft/mail', '--join', (await old.addresses())[0]])
     const { detail } = await updated.until(({ detail }) => String(detail).includes('runs without /raft/mail'))
-    expect(detail).toContain('start it with --optional /raft/mail')
+    expect(detail).toContain('--optional /raft/mail')
   } finally {
     await Promise.all([old.kill(), updated?.kill()])
   }

@@ -1,7 +1,6 @@
 /** A node under test, or a client. Unlike an ordinary node, it listens on and dials from given addresses only. */
 import { tcp } from '@libp2p/tcp'
 import { createNode } from '../../src/index.js'
-import { defer } from '../../src/base/async/deferred.js'
 import { serveHttp } from '../../src/addons/gateway/index.js'
 import { spawnNode } from '../../src/spawn/index.js'
 import { JournaledStore } from '../../src/storage/node/journaled-store.js'
@@ -44,7 +43,7 @@ const text = (bytes: Uint8Array | undefined): string | undefined => bytes === un
 function freezeDisk (): () => void {
   const { prototype } = JournaledStore
   const batch = Reflect.get(prototype, 'batch')
-  const thawed = defer<void>()
+  const thawed = Promise.withResolvers<void>()
   prototype.batch = async function (...args) {
     await thawed.promise
     await batch.apply(this, args)

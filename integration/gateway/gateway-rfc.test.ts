@@ -40,7 +40,7 @@ const creating = ['PUT /v1/cron/{name}', 'PUT /v1/members/{peer}', 'PUT /v1/pool
 
 /** All routes, so a new one is tested too. Every parameter in a path is 1. */
 const routes = [
-  ...endpoints.flatMap(({ method, path, aliases = [] }) => [path, ...aliases].map(each => ({ method, path: each }))),
+  ...endpoints,
   ...(['POST', 'DELETE'] as const).map(method => ({ method, path: '/v1/session' })),
   ...['/', '/app.js', '/openapi.json', '/health', '/ready'].map(path => ({ method: 'GET', path }))
 ].map(({ method, path }) => {

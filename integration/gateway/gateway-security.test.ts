@@ -123,7 +123,7 @@ describe('access tokens', () => {
     }))
     expect(answers[0]).toEqual(answers[1])
     expect(answers[0]?.[0]).toBe(404)
-    const names = async (init: Init): Promise<unknown> => (await http.json('/status', init) as { namespaces: Array<{ namespace: string }> }).namespaces.map(({ namespace }) => namespace)
+    const names = async (init: Init): Promise<unknown> => (await http.json('/v1/status', init) as { namespaces: Array<{ namespace: string }> }).namespaces.map(({ namespace }) => namespace)
     expect(await names({ token })).toEqual([NS])
     expect(await names({})).toEqual(['/raft/other', NS])
     expect(await (await http.call('/metrics', { token })).text()).not.toContain('/raft/other')
@@ -234,7 +234,7 @@ describe('a server on an address that others can reach', () => {
   it('names all options of serveHttp, and says what tlsFiles needs', async () => {
     await expect(serveHttp(node, { hostname: 'localhost' } as object)).rejects.toThrow(/Known options: host, port, tls, tlsFiles, metricsOnly, secret/)
     await expect(serveHttp(node, { tlsFiles: { cert: '-----BEGIN secret', key: '' } })).rejects.toThrow(/^tlsFiles.cert must be the path of a file/)
-    await expect(serveHttp(node, { tlsFiles: { cert: join(directory, 'none'), key: '' } })).rejects.toThrow(/^Cannot read tlsFiles.cert: ENOENT/)
+    await expect(serveHttp(node, { tlsFiles: { cert: join(directory, 'none'), key: '' } })).rejects.toThrow(/^Cannot read tlsFiles.cert \(--http-cert\): ENOENT/)
   })
 
   it('behind a proxy accepts only what the proxy got over HTTPS', async () => {

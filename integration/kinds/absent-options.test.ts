@@ -27,7 +27,6 @@ describe.each(['createNode', 'spawnNode'] as const)('%s', kind => {
 
   const calls: Record<string, (handle: Cluster | Client) => Promise<unknown>> = {
     'set': async handle => await handle.set('k', 'new', { version: undefined }),
-    'setJson': async handle => await handle.setJson('k', 1, { version: undefined }),
     'delete': async handle => await handle.delete('k', { version: undefined }),
     'purge': async handle => await handle.queue('jobs').purge({ states: undefined }),
     'deleteRange to': async handle => await handle.deleteRange({ from: 'a', to: undefined }),

@@ -4,9 +4,8 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { NEEDED_SETS } from '../../src/base/command-set.js'
-import { KvMachine } from '../../src/machine/index.js'
+import { KvMachine } from '../../src/kv/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { launchCli, runCli } from '../support/cli-process.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
@@ -21,8 +20,8 @@ const JOINER = { bootstrap: { mode: 'join' } } as const
 afterEach(() => { vi.restoreAllMocks() })
 
 /** Holds a phase until `resolve`. Disposing opens it, so that the nodes of a failed test can stop. */
-function gate (): ReturnType<typeof defer<void>> & Disposable {
-  const opened = defer()
+function gate (): ReturnType<typeof Promise.withResolvers<void>> & Disposable {
+  const opened = Promise.withResolvers<void>()
   return { ...opened, [Symbol.dispose]: () => { opened.resolve() } }
 }
 
@@ -56,7 +55,7 @@ const WAYS = [
 ]
 
 it.each(WAYS)('a new member of $kind shows how far its $way snapshot is, and so do the others', async ({ kind, way, shown }) => {
-  // The leader then treats its group like one with older members.
+  // The leader then sends a stored snapshot, as for a machine outside the store.
   if (way === 'stored') vi.spyOn(NEEDED_SETS as Record<string, number>, 'streamedSnapshots', 'get').mockReturnValue(Infinity)
   await using nodes = await Nodes.create()
   using sent = gate()

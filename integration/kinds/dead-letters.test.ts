@@ -19,7 +19,7 @@ it.each(['createNode', 'spawnNode'] as const)('the rules for dead letters and pr
   expect(await queue.promoteAll()).toBe(3)
   await (await queue.pop())[0].fail('no')
   await queue.pop({ visibility: 500 })
-  await expect.poll(async () => await queue.length(), WAIT).toEqual({ ready: 2, taken: 0, dead: 1 })
+  await expect.poll(async () => await queue.counts(), WAIT).toMatchObject({ ready: 2, taken: 0, dead: 1 })
 
   await restoreGroup(cluster.backup(), { dataDir: join(nodes.directory, 'second'), namespace: NS, encryptionKey })
   await first.stop()

@@ -5,7 +5,6 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
-import { defer } from '../../src/base/async/deferred.js'
 import { generateEncryptionKey } from '../../src/index.js'
 import { childCommand } from '../../src/spawn/child-command.js'
 import { spawnNode } from '../../src/spawn/index.js'
@@ -55,8 +54,8 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
     const [left, pool] = await Promise.all([node.join('/raft/left', ALONE), node.pool('/raft/pool', { replicas: 1, directory: ALONE })])
     const tenant = await pool.open('t')
     await Promise.all([closed.close(), left.close()])
-    expect(await messageOf(async () => await closed.get('a'))).toMatch(/create another one with the node's client\(\)/)
-    expect(await messageOf(async () => await left.get('a'))).toMatch(/(join it again|is closing)$/)
+    expect(await messageOf(async () => await closed.get('a'))).toMatch(/try again with a new client of the node/)
+    expect(await messageOf(async () => await left.get('a'))).toMatch(/(join it again, or use another node|is closing)$/)
     await node.stop()
     const late = [() => client.set('a', '1'), () => client.lock('l'), () => shop.set('a', '1'), () => shop.get('a'), () => pool.open('t'),
       () => tenant.set('a', '1'), () => node.client(SHOP), () => node.join(SHOP), () => node.pool('/raft/other')]
@@ -117,7 +116,7 @@ describe.concurrent.each(KINDS)('a node of %s', { timeout: 180_000 }, kind => {
 
   it('says that a slow stop waits for the worker of a pool', async () => {
     await using nodes = await Nodes.create()
-    const [lines, started, end] = [[] as string[], defer(), defer()]
+    const [lines, started, end] = [[] as string[], Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const node = await nodes.add(kind, 'a', { logger: keepingWarnings(lines) })
     const pool = await node.pool('/raft/pool', { replicas: 1, directory: ALONE })
     await pool.open('t')

@@ -3,9 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { ExactlyOnce, generateEncryptionKey } from '../../src/index.js'
-import { KvMachine } from '../../src/machine/index.js'
+import { KvMachine } from '../../src/kv/index.js'
 import { runCli } from '../support/cli-process.js'
 import { Account, TOO_OLD } from '../support/versioned-account.js'
 import { ALONE, keepingWarnings, Nodes, WAIT } from './kinds.js'
@@ -72,7 +71,7 @@ it('a node with another kind of machine names that', async () => {
   for (const machine of [undefined, new ExactlyOnce(new Account(0))]) {
     const node = await nodes.add('createNode', machine === undefined ? 'kv' : 'wrapped', { logger: keepingWarnings([]) }) as RaftNode
     const joining = node.join(NS, { ...JOINER, role: 'learner', machine })
-    await expect.poll(async () => await joining.then(whyNotReady, String), WAIT).toMatch(/Nothing is lost: start this node/)
+    await expect.poll(async () => await joining.then(whyNotReady, String), WAIT).toMatch(/Nothing is lost: (run|start) this node/)
   }
 })
 
@@ -85,7 +84,7 @@ it.each([
   const leader = await founder.join(NS, { ...ALONE, ...keyOption(encryptionKey), snapshots: { interval: 10, threshold: 1, trailing: 0 } })
   for (let i = 0; i < 40; i++) await leader.set(`key/${i}`, randomBytes(100_000))
   await expect.poll(() => leader.stats().firstIndex, WAIT).toBeGreaterThan(1)
-  const [{ snapshot }, sent] = [KvMachine.prototype, defer()]
+  const [{ snapshot }, sent] = [KvMachine.prototype, Promise.withResolvers<void>()]
   onTestFinished(() => { sent.resolve() })
   vi.spyOn(KvMachine.prototype, 'snapshot').mockImplementation(async function (this: KvMachine) {
     const view = await snapshot.call(this)

@@ -46,7 +46,7 @@ describe.each(KINDS)('replicas of %s', kind => {
     await vi.waitFor(() => { expect(replicas.warnings.join('\n')).toMatch(advice) }, WAIT)
     expect(replicas.all[2].isReady()).toBe(false)
     const http = await replicas.nodes.mount(replicas.all[2], { namespaces: [SHOP, MAIL] })
-    expect(await (await http.call('/ready')).text()).toMatch(/run without \/raft\/mail.*make \/raft\/mail optional/)
+    expect(await (await http.call('/ready')).text()).toMatch(/run without \/raft\/mail.*open \/raft\/mail with optional: true/)
 
     await Promise.all([0, 1].map(async i => await withMail(THREE)(replicas.all[i])))
     await replicas.cluster(2).ready()

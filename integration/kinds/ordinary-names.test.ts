@@ -56,10 +56,10 @@ describe.each(KINDS)('a node of %s', kind => {
     }
   })
 
-  it.each([thrown(), `wrong checksum ${HASH}`])('keeps what a schema or toJSON has thrown as the cause: %s', async cause => {
+  it.each([thrown(), `wrong checksum ${HASH}`])('keeps what a schema or a getter has thrown as the cause: %s', async cause => {
     const fail = (): never => { throw cause }
     const calls = [cluster.json(schemaOf(fail)).set('a', 1), cluster.json().set('a', { get sum () { return fail() } })]
-    for (const error of await Promise.all([...calls, cluster.setJson('a', { toJSON: fail })].map(failureOf))) {
+    for (const error of await Promise.all(calls.map(failureOf))) {
       expect(error.cause).toBe(cause)
       expect(error.message).toContain(`wrong checksum ${HIDDEN}`)
     }

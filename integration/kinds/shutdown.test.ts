@@ -3,7 +3,6 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { RAFTMESH_HANDLE } from '../../src/addons/nestjs/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { start } from '../adapters/nestjs-app.js'
@@ -58,7 +57,7 @@ async function expectLastSteps (open: Open): Promise<void> {
     await sleep(100)
     await handle.txn({ compare: [leadership.fence()], then: [{ type: 'set', key: `last/${leadership.name}`, value: '' }] })
   }
-  const [elected, own] = [defer(), await handle.election('campaign').campaign('me', LONG)]
+  const [elected, own] = [Promise.withResolvers<void>(), await handle.election('campaign').campaign('me', LONG)]
   const leaders = Promise.all([
     lastStep(own).then(async () => { await own.resign() }),
     handle.election('lead').lead('me', async leadership => {

@@ -1,5 +1,4 @@
 import { expect } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { EXPECTED_ERRORS } from './ledger-member.js'
 import type { Client } from '../../src/index.js'
 import type { Work } from './rolling-upgrade.js'
@@ -80,7 +79,7 @@ export class FollowedWork implements Work {
     const queue = client.json<string>().queue<number>(`held-by-${version}`)
     await queue.configure({ keep: { count: 1 } })
     const { sequence } = await queue.push('outlasts the upgrade')
-    const end = defer()
+    const end = Promise.withResolvers<void>()
     signal.addEventListener('abort', () => { end.resolve() })
     this.track(queue.consume(async ({ attempts }) => {
       await end.promise

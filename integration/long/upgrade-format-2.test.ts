@@ -5,10 +5,10 @@ import { it } from 'vitest'
 import { builtCheckout, hasCheckout, OLDER_COMMIT } from '../../test/compatibility/old-version.js'
 import { Mesh } from '../../test/support/mesh.js'
 import { KV } from './ledger-member.js'
-import { expectEqualRows, makeLeader, NAMES, optionsOf, startAgain } from './rolling-upgrade.js'
+import { expectEqualRows, NAMES, optionsOf } from './rolling-upgrade.js'
 import { Writer } from './writer.js'
 
-it(`a rolling upgrade from ${OLDER_COMMIT} loses no acknowledged write, whichever version leads`, async ({ skip }) => {
+it(`an upgrade of all nodes from ${OLDER_COMMIT} loses no acknowledged write`, async ({ skip }) => {
   if (!await hasCheckout(OLDER_COMMIT)) skip(`This test needs git, and a clone that has ${OLDER_COMMIT}`)
   await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
   const previous = await builtCheckout(OLDER_COMMIT)
@@ -21,15 +21,11 @@ it(`a rolling upgrade from ${OLDER_COMMIT} loses no acknowledged write, whicheve
 
   await using writer = new Writer(mesh, KV)
   await writer.written(100)
-  for (const name of NAMES) {
-    // Not a clean stop, so that the new version has to replay the old one's log.
-    await mesh.node(name).kill()
-    await startAgain(mesh, name, [KV])
-    for (const node of mesh.nodes) {
-      await makeLeader(mesh, node, [KV])
-      await writer.written(50)
-    }
-  }
   await writer.stop()
+  // Not a clean stop, so that the new version has to replay the old one's log.
+  for (const name of NAMES) await mesh.node(name).kill()
+  for (const name of NAMES) await mesh.start(name)
+  await mesh.joinAll(KV, optionsOf(KV))
+  await mesh.leader(KV)
   await expectEqualRows(mesh, writer.acknowledged)
 })

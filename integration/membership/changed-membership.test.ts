@@ -1,6 +1,5 @@
 /** A call must not take the next membership of its node for the one in which it began. */
 import { expect, it } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { MembershipError, NamespaceDeletedError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
@@ -11,7 +10,7 @@ const NS = '/raft/changed'
 it('destroy does not follow its group into a merged one, until it is called again', async () => {
   await using nodes = await Nodes.create()
   const outside = await nodes.add('createNode', 'outside')
-  const importing = defer()
+  const importing = Promise.withResolvers<void>()
   const onSplit = (): undefined => { importing.resolve() }
   const groups = await Promise.all(['left', 'right'].map(async name => {
     const node = await nodes.add('createNode', name, { bootstrap: [] }) as RaftNode
@@ -63,7 +62,7 @@ it('leave says that its node has no group yet, and waits while it is between two
   const forming = await second.join('/raft/forming', { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })
   await expect(forming.leave()).rejects.toThrow('is forming')
 
-  const [resetting, reset] = [defer(), defer()]
+  const [resetting, reset] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const machine = {
     apply: (commands: readonly unknown[]) => commands.map(() => Uint8Array.of()),
     async * snapshot () { yield Uint8Array.of(0) },

@@ -6,10 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
-import { expect, it, onTestFinished, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { ClosedError } from '../../src/errors.js'
-import { NamespaceHost } from '../../src/member/namespace-host.js'
 import { MemberAdmin } from '../../src/requests/member/member-admin.js'
 import { programPath } from '../../test/support/program.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
@@ -26,6 +24,8 @@ const MAY_KEEP = [
   // These forget their oldest entries by themselves.
   /RateLimit\.#counts: /, /BackupStore\.#added: /
 ]
+
+afterEach(() => { vi.restoreAllMocks() })
 
 it('a node keeps nothing of a membership that a removal, a repair or a merge has ended, nor of a namespace that has ended in any way', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-ended-'))
@@ -61,7 +61,7 @@ it('a join with the cluster id of another namespace is refused, and changes neit
 it('a forced leave that a close overtakes fails, and leaves the next handle alone', async () => {
   await using nodes = await Nodes.create()
   const { second, leader, learner } = await pair(nodes)
-  const answer = defer<number>()
+  const answer = Promise.withResolvers<number>()
   vi.spyOn(MemberAdmin.prototype, 'changeMembers').mockImplementationOnce(async () => await answer.promise)
   const leaving = learner.leave({ force: true })
   await learner.close()
@@ -87,15 +87,15 @@ it('a leave whose signal has aborted happens only with force', async () => {
 it('leaveAll leaves every namespace, but only 16 at a time', async () => {
   await using nodes = await Nodes.create()
   const node = await nodes.add('createNode', 'a')
-  await Promise.all(Array.from({ length: 20 }, async (_, i) => await node.join(`/raft/tenant/${i}`, ALONE)))
-  let [running, most] = [0, 0]
-  using leave = vi.spyOn(NamespaceHost.prototype, 'leave').mockImplementation(async () => {
-    most = Math.max(most, ++running)
-    await new Promise(resolve => { process.nextTick(resolve) })
-    running--
-  })
-  await node.raft.leaveAll()
-  expect([new Set(leave.mock.contexts).size, most]).toEqual([20, 16])
+  await Promise.all(Array.from({ length: 20 }, async (_, i) => await (await node.join(`/raft/tenant/${i}`, ALONE)).waitForLeader()))
+  const answer = Promise.withResolvers<number>()
+  using leave = vi.spyOn(MemberAdmin.prototype, 'changeMembers').mockImplementation(async () => await answer.promise)
+  const leaving = node.raft.leaveAll()
+  await expect.poll(() => leave.mock.calls.length, WAIT).toBeGreaterThanOrEqual(16)
+  const waiting = leave.mock.calls.length
+  answer.resolve(1)
+  await leaving
+  expect([new Set(leave.mock.contexts).size, waiting]).toEqual([20, 16])
 })
 
 it('calls of leaveAll and stop that overlap all report that the node has left', async () => {
@@ -110,7 +110,7 @@ it('calls of leaveAll and stop that overlap all report that the node has left', 
 it('a second leave tries by itself if the first fails, and gives up with its own timeout', async () => {
   await using nodes = await Nodes.create()
   const { leader, learner } = await pair(nodes)
-  const answer = defer<number>()
+  const answer = Promise.withResolvers<number>()
   vi.spyOn(MemberAdmin.prototype, 'changeMembers').mockImplementationOnce(async () => await answer.promise)
   const [first, second] = [learner.leave(), learner.leave()]
   await expect(learner.leave({ timeout: 50 })).rejects.toThrow('already')

@@ -23,7 +23,7 @@ const write = async (cluster: Cluster, isBuiltIn: boolean): Promise<unknown> =>
 
 describe.each([
   { kind: 'the built-in machine', isBuiltIn: true, refusal: /has the built-in key-value store.* without the option "machine"/ },
-  { kind: 'an own machine', isBuiltIn: false, refusal: /has a state machine of its program.* with the option "machine"/ }
+  { kind: 'an own machine', isBuiltIn: false, refusal: /has a state machine of its program.*option "machine"/ }
 ])('a group with $kind', ({ isBuiltIn, refusal }) => {
   it('refuses a node of the other kind, which can then join with the right one', async () => {
     await using nodes = await LocalNodes.start(['a', 'b'])

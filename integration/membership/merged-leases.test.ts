@@ -1,7 +1,6 @@
 /** Two groups run the same program, so their leases have the same ids. After the merge, no holder of the former group may pass for the other one. */
 import { once } from 'node:events'
 import { expect, it, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { LockLostError, SessionExpiredError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
@@ -27,7 +26,7 @@ async function startGroup (nodes: Nodes, kind: Kind, name: string) {
   const outside = await nodes.add(kind, `${name} outside`, { bootstrap: [] })
   const holders = {} as Record<typeof USES[number], Awaited<ReturnType<typeof hold>>>
   for (const use of USES) holders[use] = await hold(use === 'member' ? cluster : outside.client(NS, { peers: node.addresses() }), use)
-  const [started, finish] = [defer(), defer()]
+  const [started, finish] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const { cron } = holders.cron.handle
   await cron.add({ name: 'job', schedule: { at: AT }, missed: 'once', delivery: 'at-most-once' })
   const worker = await cron.run('job', async () => { started.resolve(); await finish.promise }, { ttl })

@@ -1,6 +1,5 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
-import { defer } from '../../src/base/async/deferred.js'
 import { createNode, generateEncryptionKey } from '../../src/index.js'
 import type { RaftService } from '../../src/node/raft-service.js'
 
@@ -12,7 +11,7 @@ const alone = { bootstrap: { mode: 'force' } } as const
 /** Keeps the namespaces that nobody uses from opening, until the result is called. */
 function blockOpenings (node: Node): () => void {
   const { openings } = (node.raft as RaftService).parts.node
-  const end = defer()
+  const end = Promise.withResolvers<void>()
   for (let i = 0; i < 32; i++) void openings.run(`/blocker/${i}`, async () => { await end.promise })
   return () => { end.resolve(undefined) }
 }
@@ -38,6 +37,23 @@ it('a start opens the namespaces that were in use, and those that a call waits f
   expect(opened).not.toContain('/raft/idle')
   unblock()
   await Promise.all(joins)
+})
+
+it('a node admits no new member until it has opened its namespaces', async () => {
+  await using mesh = await Mesh.create()
+  await using old = await createNode({ dataDir: mesh.dataDir('old'), listen })
+  const cluster = await old.join('/raft/a', alone)
+  await cluster.waitForLeader()
+  const unblock = blockOpenings(old)
+  const waiting = old.join('/raft/b', alone)
+  const requests = vi.spyOn((old.raft as RaftService).parts.node.joins, 'enter')
+  await using fresh = await createNode({ dataDir: mesh.dataDir('fresh'), listen, bootstrap: old.addresses().map(String) })
+  const joined = await fresh.join('/raft/a', { bootstrap: { mode: 'join' } })
+  await vi.waitUntil(() => requests.mock.calls.length > 0, { timeout: 10_000, interval: 5 })
+  for (let i = 0; i < 20; i++) await cluster.set('key', 'value')
+  expect(cluster.members()).toHaveLength(1)
+  unblock()
+  await Promise.all([waiting, joined.ready()])
 })
 
 it('a namespace that waits to open tells a founder whether its disk has a group, also under a new key', async () => {

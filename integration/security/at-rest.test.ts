@@ -83,7 +83,7 @@ describe('a node with encryption at rest', () => {
     })
     expect(await filesWith(SECRET)).toEqual([])
     await expect(life({})).rejects.toThrow(new EncryptionKeyError(
-      `The data of ${NS} on this node is encrypted with key ${idOf(first)}, but no key was given: join with that key as encryptionKey, and with encryptAtRest`
+      `The data of ${NS} on this node is encrypted with key ${idOf(first)}, but no key was given: pass that key with --key-file FILE, or join with that key as encryptionKey, and with encryptAtRest`
     ))
     await expect(life({ encryptionKey: second })).rejects.toThrow(EncryptionKeyError)
     await expect(life({ encryptionKey: first, encryptAtRest: false })).rejects.toThrow(/encryptAtRest/)

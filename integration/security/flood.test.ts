@@ -41,7 +41,7 @@ async function expectHeld (most: number): Promise<void> {
   expect(held, `${Math.round(held / MIB)} MiB more than before`).toBeLessThanOrEqual(most + ROOM)
 }
 
-const frameOf = (frame: Partial<CommandFrame>): Uint8Array => joinFrames([encodeFrame(CommandFrame.codec(), { requests: [], responses: [], cancels: [], ...frame })])
+const frameOf = (frame: Partial<CommandFrame>): Uint8Array => joinFrames([encodeFrame(CommandFrame, { requests: [], responses: [], cancels: [], ...frame })])
 const request = { namespace: NS, forwarded: false, timeoutMs: 10_000 }
 
 describe('limits for a hostile peer', () => {

@@ -157,7 +157,7 @@ describe('a peer whose role is taken away', () => {
     await session.leases.revoke(ofSession.id)
     await session.close()
     expect(await rowsUnder('\0lock/held')).toBe(0)
-    expect(await clusters[0].queue('jobs').length()).toMatchObject({ ready: 1, taken: 0 })
+    expect(await clusters[0].queue('jobs').counts()).toMatchObject({ ready: 1, taken: 0 })
     for (const { leases } of clusters) await expect(leases.timeToLive(session.id)).rejects.toThrow(LeaseNotFoundError)
   })
 })

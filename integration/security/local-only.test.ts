@@ -60,8 +60,8 @@ describe('options that reach further', () => {
   })
 
   it.each([
-    [['-n', NS, '--announce', ...announce], /a --key-file.* --admission open.*needs --admission open for a rolling upgrade/],
-    [['--pool', POOL, '--announce', ...announce], /a --key-file.* --admission open/],
+    [['-n', NS, '--announce', ...announce], /--key-file.*--admission open.*needs that admission for a rolling upgrade/],
+    [['--pool', POOL, '--announce', ...announce], /--key-file.*--admission open/],
     [['-n', NS, '--admission', 'open', '--mdns'], /--mdns .*add --listen/]
   ])('are refused by raftmesh start before it makes its directory: %j', async (args, message) => {
     await using nodes = await Nodes.create()

@@ -102,12 +102,12 @@ it('a client without any role learns the smallest scope for each small request',
   await member.deauthorize(guest.peerId)
   const refusals = async (...calls: Array<Promise<unknown>>): Promise<unknown[]> =>
     await Promise.all(calls.map(async call => await call.catch((error: Error) => error.message.split('. ').at(-1))))
-  const smallest = (...scopes: string[]): string[] => scopes.map(scope => `The smallest scope that allows this is { ${scope} }`)
+  const smallest = (...scopes: string[]): string[] => scopes.map(scope => `The smallest scope that allows this is ${scope}`)
   const keys = ['a', 'b', 'c']
-  const prefixes = smallest(...keys.map(key => `prefix: "${key}"`))
+  const prefixes = smallest(...keys.map(key => `{ "prefix": "${key}" } (--prefix ${key})`))
   expect(await refusals(...keys.map(async key => await client.set(key, 'v')))).toEqual(prefixes)
   expect(await refusals(...keys.map(async key => await client.get(key)))).toEqual(prefixes)
-  expect(await refusals(client.queue('mail').push('x'))).toEqual(smallest('queue: "mail"'))
-  expect(await refusals(client.txn({ then: [{ type: 'set', key: 'a', value: 'v' }] }))).toEqual(smallest('prefix: "a"'))
+  expect(await refusals(client.queue('mail').push('x'))).toEqual(smallest('{ "queue": "mail" } (--queue mail)'))
+  expect(await refusals(client.txn({ then: [{ type: 'set', key: 'a', value: 'v' }] }))).toEqual([prefixes[0]])
   expect(await refusals(client.set('a', 'v'.repeat(100_000)))).toEqual(['A scope for the keys or the recipe of this request is enough'])
 })

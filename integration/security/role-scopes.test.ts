@@ -18,11 +18,11 @@ it('a peer gets one queue or lock by the scope that its refusal names', async ()
   await cluster.setRole(guest.peerId, 'write', { lock: 'backup' })
   const client = guest.client('/raft/t', { peers: node.addresses() })
   await (await client.lock('backup')).release()
-  await expect(client.queue('mail').push('a')).rejects.toThrow('The smallest scope that allows this is { queue: "mail" }')
+  await expect(client.queue('mail').push('a')).rejects.toThrow('The smallest scope that allows this is { "queue": "mail" }')
 
   const { stdout } = await promisify(execFile)(process.execPath,
     ['./dist/src/cli/main.js', 'role', '/raft/t', guest.peerId.toString(), 'write', '--queue', 'mail', '--data', join(directory, 'a')])
   expect(stdout).toContain('has the role write for the queue "mail"')
   await client.queue('mail').push('a')
-  await expect(client.queue('mail/other').push('a')).rejects.toThrow('{ queue: "mail/other" }')
+  await expect(client.queue('mail/other').push('a')).rejects.toThrow('{ "queue": "mail/other" }')
 })

@@ -5,10 +5,13 @@ import { identify } from '@libp2p/identify'
 import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
-import type { Libp2p, Stream } from '@libp2p/interface'
+import { probe } from '../../src/mesh/peers/probe.js'
+import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 
 /** A libp2p node without raftmesh, which can send any bytes on raftmesh's protocols. */
 export class Stranger implements AsyncDisposable {
+  readonly #probes = new WeakMap<Connection, Promise<boolean>>()
+
   private constructor (readonly libp2p: Libp2p) {}
 
   static async create (): Promise<Stranger> {
@@ -21,6 +24,9 @@ export class Stranger implements AsyncDisposable {
 
   async open (address: string, protocol: string): Promise<Stream> {
     const connection = await this.libp2p.dial(multiaddr(address))
+    // libp2p ends a connection on which more than 10 streams arrive before it is set up, so raftmesh would see none of them.
+    if (!this.#probes.has(connection)) this.#probes.set(connection, probe(connection, new AbortController().signal))
+    await this.#probes.get(connection)
     return await connection.newStream(protocol, { maxOutboundStreams: 10_000 })
   }
 

@@ -1,4 +1,4 @@
-// test/node/backups/group-retention.test.ts has the details of the rules.
+// test/backup/schedule/group-retention.test.ts has the details of the rules.
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'

@@ -1,8 +1,7 @@
 /** A member that has copied its state from another one must not outvote a third. */
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
-import { KvMachine } from '../../src/machine/index.js'
+import { KvMachine } from '../../src/kv/index.js'
 import { readComparisonNotes } from '../../src/member/damage/comparison-notes.js'
 import { form, PATIENCE, start, stop, useDamagedGroup } from './damaged-group.js'
 import { FaultySum } from './faulty-sum.js'
@@ -119,7 +118,7 @@ describe("a program's own machine", () => {
 
   it('a dispute is stored while a member keeps the comparison waiting, and a missing digest does not end it', async () => {
     const [leader, other, slow] = await form(own)
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     Object.assign(machineOf(slow), { digest: async () => await held.promise.then(() => '7') })
     machineOf(leader).sum++
     const verifying = verify([leader, other, slow])

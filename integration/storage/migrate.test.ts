@@ -68,7 +68,7 @@ async function expectMigrated (cluster: Cluster, old: ExpectedKv, rounds: readon
   expect((await cluster.cron.list()).map(job => JSON.parse(JSON.stringify({ ...job, data: latin1(job.data) })) as unknown)).toMatchObject(old.jobs)
   for (const round of rounds) {
     const queue = cluster.queue(round)
-    expect(await queue.length()).toMatchObject({ ready: 2, taken: 0, dead: 1 })
+    expect(await queue.counts()).toMatchObject({ ready: 2, taken: 0, dead: 1 })
     expect((await queue.peek()).map(({ value, attempts }) => [latin1(value), attempts])).toEqual([['item taken', 1], ['item ready', 0]])
     expect((await queue.deadLetters.list()).map(({ value }) => latin1(value))).toEqual(['item dead'])
   }

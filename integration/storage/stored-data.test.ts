@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { COMMAND_SET } from '../../src/base/command-set.js'
+import { COMMAND_SET, LEAST_COMMAND_SET } from '../../src/base/command-set.js'
 import { serveHttp } from '../../src/addons/gateway/index.js'
 import * as raftmesh from '../../src/index.js'
 import { dataFolder, FIXTURES, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/nodes.js'
@@ -111,4 +111,16 @@ describe.each(cases)('the fixture "%s" of format %i', (fixture, format) => {
       expect((await get('counter')).status).toBe(403)
     })
   })
+})
+
+it('a group of command set 1 opens whole with a voter that is dead for good, and has the commands of 0.7.0', async () => {
+  const { namespaces } = JSON.parse(readFileSync(join(dataFolder(5), 'group.json'), 'utf8')) as Expected
+  await using opened = await openFixture(raftmesh, 5, 'group', 1)
+  for (const host of opened.hosts) {
+    for (const name of NAMESPACES) {
+      expect(await readNamespace(host, name, 'group')).toMatchObject(namespaces[name])
+      await expect.poll(() => host.clusters[name].stats().commandSet, { timeout: 60_000 }).toBe(LEAST_COMMAND_SET)
+    }
+  }
+  for (const { clusters: { plain } } of opened.hosts) await plain.queue('new').push('item', { key: 'key', delay: '1h' })
 })

@@ -10,7 +10,7 @@ import { FIXTURES } from '../../test/compatibility/stored-data/set-11/node.js'
 import { joinSealed, partsOf, SEALED, SET_13, TARGET } from '../../test/compatibility/stored-data/set-13/node.js'
 import { temporaryDirectory } from '../../test/storage/support.js'
 import { expectRulesOfSet12, expectRulesOfSet13, POLL, testFixtureSet } from './stored-sets.js'
-import type { KvMachine } from '../../src/machine/index.js'
+import type { KvMachine } from '../../src/kv/index.js'
 
 testFixtureSet(SET_13)
 

@@ -15,7 +15,7 @@ import { joinShop, NAMESPACE, sendWithId, SET_14, STREAMED, VersionedLedger } fr
 import { temporaryDirectory } from '../../test/storage/support.js'
 import { runCli } from '../support/cli-process.js'
 import { expectRulesOfSet12, expectRulesOfSet13, POLL, testFixtureSet } from './stored-sets.js'
-import type { KvMachine } from '../../src/machine/index.js'
+import type { KvMachine } from '../../src/kv/index.js'
 
 const pathOf = (fixture: string): string => join(SET_14.data, fixture)
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { COMMAND_SET } from '../../src/base/command-set.js'
+import { COMMAND_SET, LEAST_COMMAND_SET } from '../../src/base/command-set.js'
 import * as raftmesh from '../../src/index.js'
 import { joinAll, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/set-10/node.js'
 import { clusterIds, FIXTURES, LOST } from '../../test/compatibility/stored-data/set-11/node.js'
@@ -58,6 +58,9 @@ export function testFixtureSet ({ commandSet, data, readContent }: FixtureSet): 
       await using b = await openFixture(raftmesh, data, LOST[1], [a.node])
       const [old] = await Promise.all([a, b].map(async ({ node }) => await joinAll(raftmesh, node, 'join')))
       for (const name of NAMESPACES) await old.clusters[name].barrier()
+      // The third voter is dead for good, and has not said which set it knows.
+      await (await old.clusters.jobs.lock('after the upgrade')).release()
+      expect(old.clusters.jobs.stats().commandSet).toBe(LEAST_COMMAND_SET)
       await using recovered = await openFixture(raftmesh, data, 'recovered', [a.node, b.node])
       const joining = joinAll(raftmesh, recovered.node, 'join')
       if (asksFirst) {

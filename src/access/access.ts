@@ -9,6 +9,7 @@ import { describeBypass, isLimited } from './role-bypass.js'
 import { prefixAround, recipeOf, ruleAdvice, scopeAdvice } from './scopes.js'
 import { expiryOf, principalOf } from './tokens.js'
 import { showKey } from '../api/validate.js'
+import { shell } from '../base/shell.js'
 import type { AdmissionFunction } from '../api/api.js'
 import type { RequiredRight } from './kv-rights.js'
 import type { PolicyEdit } from './policy-edits.js'
@@ -282,7 +283,8 @@ export class Access {
     const { namespace, options: { admission } } = this.ports
     if (this.isAllowList && !this.isAuthorized(claim.peer)) {
       throw this.#refusal(claim.peer, 'join', `Peer ${claim.peer} may not join ${namespace}: it is not on the list of the group. ` +
-        `A member must call cluster.authorize('${claim.peer}')`)
+        `A member must call cluster.authorize('${claim.peer}'), ` +
+        shell`or run "raftmesh authorize ${namespace} ${claim.peer}"`)
     }
     this.#checkMayHost(claim.peer)
     if (typeof admission !== 'function') return
@@ -295,7 +297,8 @@ export class Access {
   checkAdd (peer: string): void {
     if (this.isAllowList && !this.isAuthorized(peer)) {
       throw new NotAuthorizedError(`Peer ${peer} may not become a member of ${this.ports.namespace}: ` +
-        `it is not on the list of the group. Call cluster.authorize('${peer}') first`)
+        `it is not on the list of the group. Call cluster.authorize('${peer}') first, ` +
+        shell`or run "raftmesh authorize ${this.ports.namespace} ${peer}"`)
     }
     this.#checkMayHost(peer)
   }
@@ -327,9 +330,9 @@ export class Access {
   }
 
   #poolAdvice (peer: string, wanted: Role): string {
-    const { pool } = this.ports.options.poolRights ?? {}
+    const { pool = '' } = this.ports.options.poolRights ?? {}
     return `the pool does not give it the role ${wanted}. In its directory ${pool}, a member must call ` +
-      `cluster.setRole('${peer}', '${wanted}')`
+      `cluster.setRole('${peer}', '${wanted}'), ` + shell`or run "raftmesh role ${pool} ${peer} ${wanted}"`
   }
 
   #at (peer: string, key: Uint8Array): Role {
@@ -402,9 +405,10 @@ export class Access {
       const advice = this.#poolAdvice(peer, wanted)
       if (!isLimitedHere) throw this.#refusal(peer, wanted, `Peer ${peer} may not ${what} in ${namespace}: ${advice}`)
     }
-    const where = key.byteLength === 0 ? '' : ', with { prefix } for some keys only'
+    const where = key.byteLength === 0 ? '' : ', with { prefix } (--prefix) for some keys only'
     const message = `Peer ${peer} may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, and it has ${has}. ` +
-      `A member must call cluster.setRole('${peer}', '${wanted}')${where}${advice}`
+      `A member must call cluster.setRole('${peer}', '${wanted}'), ` +
+      shell`or run "raftmesh role ${namespace} ${peer} ${wanted}"` + where + advice
     throw this.#refusal(peer, wanted, message)
   }
 

@@ -1,4 +1,4 @@
-import { decodeKvCommand, encodeKvCommand } from '../machine/index.js'
+import { decodeKvCommand, encodeKvCommand } from '../kv/index.js'
 import { leasesAttached } from '../kv/definitions/key-commands.js'
 import { tellUses } from '../kv/definitions/kv-command.js'
 import { operationOf } from '../kv/definitions/operations.js'

@@ -5,7 +5,7 @@ import { InvalidArgumentError } from '../errors.js'
 import { checkMachineVersion, machineVersionField } from '../base/machine-version.js'
 import { prefixEnd } from '../base/bytes.js'
 import { isClusterId, isGroupOrigin } from '../recovery/lineage/origin.js'
-import { withoutAncestors } from '../recovery/lineage/facts.js'
+import { mergeFactsOf } from '../recovery/lineage/facts.js'
 import { decodeRecord, encodeRecord } from './group-records.js'
 import type { GroupOrigin } from '../recovery/lineage/origin.js'
 import type { GroupRecord } from '../formation/index.js'
@@ -143,7 +143,7 @@ export function policyForClients (
   const { merge, record } = policy
   return {
     ...policy,
-    ...(merge === undefined ? {} : { merge: withoutAncestors({ ...merge, waitsFor: undefined, conflicts: [], outlived: [] }) }),
+    ...(merge && { merge: mergeFactsOf({ ...merge, ancestors: [], awaited: [], waitsFor: undefined, conflicts: [], outlived: [] }) }),
     ...(record === undefined ? {} : { record: { removed: record.removed, learners: record.learners, absent: record.absent } })
   }
 }

@@ -4,6 +4,7 @@ import { prefixEnd } from '../base/bytes.js'
 import { CRON_ROOT } from '../kv/commands/kv-types.js'
 import { queueKeys } from '../kv/rules/queue-rows.js'
 import { checkName, ownPrefix } from '../recipes/shared/names.js'
+import { shell } from '../base/shell.js'
 import type { RoleRule } from './policy.js'
 import type { RoleOptions } from '../api/api.js'
 import type { KeySpan } from '../machine/types.js'
@@ -82,8 +83,15 @@ export function prefixAround ({ from, to }: KeySpan): Uint8Array {
 
 function showScope (prefix: Uint8Array): string | undefined {
   const recipe = recipeOf(prefix)
-  if (recipe !== undefined) return `{ ${recipe.kind}: ${JSON.stringify(recipe.name ?? true)} }`
+  if (recipe !== undefined) return scopeText(recipe.kind, recipe.name)
   // A binary key is cut where its text ends. Other recipes, such as a semaphore, need all keys under their name.
   const [text = ''] = new TextDecoder('utf-8', { ignoreBOM: true }).decode(prefix.subarray(0, MAX_PREFIX)).split('\ufffd')
-  return text === '' ? undefined : `{ prefix: ${JSON.stringify(/^\0[^\0]+\0/.exec(text)?.[0] ?? text)} }`
+  return text === '' ? undefined : scopeText('prefix', /^\0[^\0]+\0/.exec(text)?.[0] ?? text)
+}
+
+/** Writes a scope as JSON, which programs and HTTP take, and as a flag. No argument of a command can have a zero byte. */
+function scopeText (kind: string, name?: string): string {
+  const json = `{ "${kind}": ${JSON.stringify(name ?? true)} }`
+  if (name === undefined) return `${json} (--${kind})`
+  return name.includes('\0') ? json : `${json} (${shell`--${kind} ${name}`})`
 }

@@ -7,7 +7,7 @@ export interface DeletionOperations {
    * Resolves once the group has committed the deletion, and also if it was deleted before. From then on, every other call fails with
    * NamespaceDeletedError. Each member closes its handle and erases its copy. A member that is away does that when it returns.
    *
-   * @throws MembershipError if members are too old for it, if another group has taken over, or if it is the directory of a pool that has
+   * @throws MembershipError if another group has taken over, or if it is the directory of a pool that has
    * namespaces; NotAuthorizedError; NoLeaderError: nothing was deleted; UnknownOutcomeError: call it again
    */
   destroy: (options?: AbortOptions) => Promise<void>

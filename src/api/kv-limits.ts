@@ -45,14 +45,14 @@ export function checkCommand (command: unknown, limits: Limits): asserts command
 export function checkQuerySize (what: string, bytes: Uint8Array, limits: Limits): void { checkSize(what, bytes, 'command', limits) }
 
 /**
- * Decodes a command for the key-value store, and checks it against the limits. Every member does this with each command from its program or
- * from a client, before the command gets into the log.
+ * Checks a command for the key-value store against the limits, and returns it decoded. Every member does this with each command from its
+ * program or from a client, before the command gets into the log. `source`: what this process has encoded, which saves the decoding.
  *
  * @throws TooLargeError, InvalidArgumentError
  */
-export function checkKvCommand (command: Uint8Array, limits: Limits): KvCommand {
+export function checkKvCommand (command: Uint8Array, limits: Limits, source?: KvCommand): KvCommand {
   checkCommand(command, limits)
-  const decoded = decode(command, limits)
+  const decoded = source ?? decode(command, limits)
   new SizeChecks(limits).check(decoded)
   return decoded
 }

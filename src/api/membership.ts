@@ -86,8 +86,7 @@ export interface MemberOperations {
    * Makes a learner a voter, even if the number of voters is then even or above `maxVoters`. The vote lasts until the member is demoted or
    * removed. A member that is down for longer than `replaceAfter` gets it back when it has caught up.
    *
-   * @throws MembershipError if the member does not catch up in time, if the group has nine voters, or if the number would be even and a
-   * member is too old for that
+   * @throws MembershipError if the member does not catch up in time, or if the group has nine voters
    */
   promote: (peer: PeerId | string, options?: MemberChangeOptions) => Promise<VoteResult>
   /** Makes a voter a learner, until somebody calls `promote`. Another learner gets its vote, if there is one. */

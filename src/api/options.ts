@@ -210,10 +210,11 @@ function resolveAdmission (
   if (typeof own === 'function') return own
   const admission = checkOneOf(own, ['open', 'key', 'allow-list'], keys === undefined ? 'open' : 'key', 'admission')
   if (admission === 'key' && keys === undefined) {
-    throw new InvalidArgumentError('admission "key" needs an encryptionKey: set one, or choose another admission')
+    throw new InvalidArgumentError('admission "key" needs an encryptionKey (--key-file): set one, or choose another admission')
   }
   if (admission === 'allow-list' && keys === undefined && (mode === 'auto' || mode === 'expect')) {
-    throw new InvalidArgumentError('admission "allow-list" needs bootstrap.mode "founders" or an encryptionKey: ' +
+    throw new InvalidArgumentError('admission "allow-list" needs bootstrap.mode "founders" (--founder) ' +
+      'or an encryptionKey (--key-file): ' +
       'otherwise every peer that is there when the group is founded gets onto the list')
   }
   return admission
@@ -401,32 +402,36 @@ function resolveBootstrap (own: BootstrapOptions = {}): ResolvedJoinOptions['boo
   checkOptions(own, ['timeout', 'threshold', 'mode', 'expect', 'founders', 'waitForAddresses'], 'bootstrap')
   const mode = checkOneOf(own.mode, ['auto', 'expect', 'join', 'force', 'founders'], 'auto', 'bootstrap.mode')
   if ((mode === 'expect') !== (own.expect !== undefined)) {
-    throw new InvalidArgumentError('bootstrap.mode "expect" needs bootstrap.expect (the number of founders), and no other mode takes it')
+    throw new InvalidArgumentError('bootstrap.mode "expect" needs bootstrap.expect (--expect), the number of founders, ' +
+      'and no other mode takes it')
   }
   if ((mode === 'founders') !== (own.founders !== undefined)) {
-    throw new InvalidArgumentError('bootstrap.mode "founders" needs bootstrap.founders (their peer ids), and no other mode takes it')
+    throw new InvalidArgumentError('bootstrap.mode "founders" needs bootstrap.founders (--founder), their peer ids, ' +
+      'and no other mode takes it')
   }
   const waitForAddresses = checkBoolean(own.waitForAddresses, true, 'bootstrap.waitForAddresses')
   if (!waitForAddresses && mode !== 'expect') {
-    throw new InvalidArgumentError('bootstrap.waitForAddresses can be false only with bootstrap.mode "expect"')
+    throw new InvalidArgumentError('bootstrap.waitForAddresses can be false only with bootstrap.mode "expect" (--expect)')
   }
   const bootstrap = {
     ...(waitForAddresses ? {} : { waitForAddresses }),
-    timeout: checkDuration(own.timeout, 10_000, 'bootstrap.timeout', { min: 50, max: DAY }),
+    timeout: checkDuration(own.timeout, 10_000, 'bootstrap.timeout (--bootstrap-timeout)', { min: 50, max: DAY }),
     threshold: checkNumber(own.threshold, 0.8, 'bootstrap.threshold', { min: 0.05, max: 1 }),
     mode
   }
-  if (mode === 'expect') return { ...bootstrap, expect: checkNumber(own.expect, 0, 'bootstrap.expect', { min: 1, max: 9, integer: true }) }
+  if (mode === 'expect') {
+    return { ...bootstrap, expect: checkNumber(own.expect, 0, 'bootstrap.expect (--expect)', { min: 1, max: 9, integer: true }) }
+  }
   if (mode === 'founders') return { ...bootstrap, founders: checkFounders(own.founders) }
   return bootstrap
 }
 
 function checkFounders (founders: unknown): string[] {
   if (!Array.isArray(founders) || founders.length === 0 || founders.length > 9) {
-    throw new InvalidArgumentError(`bootstrap.founders must list 1 to 9 peer ids, got ${describe(founders)}`)
+    throw new InvalidArgumentError(`bootstrap.founders (--founder) must list 1 to 9 peer ids, got ${describe(founders)}`)
   }
-  const ids = founders.map(founder => checkPeer(founder, 'bootstrap.founders').toString()).sort()
-  if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('bootstrap.founders names a peer twice')
+  const ids = founders.map(founder => checkPeer(founder, 'bootstrap.founders (--founder)').toString()).sort()
+  if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('bootstrap.founders (--founder) names a peer twice')
   return ids
 }
 

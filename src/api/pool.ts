@@ -139,7 +139,7 @@ export interface PoolNode {
   readonly draining: boolean
   /** Number of copies that it has or is getting. For a node that is up, this includes those that it has yet to give up. */
   readonly copies: number
-  /** Its disk. `freeBytes` is exact to about a tenth. Absent if the node is not up, cannot measure its disk, or runs an older version. */
+  /** Its disk. `freeBytes` is exact to about a tenth. Absent if the node is not up, or cannot measure its disk. */
   readonly disk?: { readonly state: DiskStats['state'], readonly freeBytes: number, readonly reserveBytes: number } | undefined
   /** True while a write to its disk is overdue. Otherwise absent. */
   readonly diskStalled?: boolean | undefined

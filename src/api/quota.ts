@@ -24,7 +24,7 @@ export interface QuotaOperations {
   /**
    * Replaces the quota. `{}` removes it. A write that would exceed it fails with a QuotaExceededError. Needs the role `admin`.
    *
-   * @throws MembershipError if a member is too old for quotas; NotAuthorizedError
+   * @throws NotAuthorizedError
    */
   setQuota: (limits: QuotaOptions, options?: AbortOptions) => Promise<void>
   /** Returns the limits and the usage, including all writes that were acknowledged before the call. Needs the right to read any key. */

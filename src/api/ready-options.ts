@@ -8,6 +8,8 @@ export const TIMEOUT_RANGE = { min: 1, max: MAX_MEMBER_WAIT_MS }
 
 /** Key of an internal option of a client's `ready`. With true, the member is not ready while another group of its name answers it. */
 export const WITHOUT_SPLIT = Symbol('without split')
+/** Key of the timeout that an error names, in ms, if the command line has spent a part of it before the call. */
+export const WHOLE_TIMEOUT = Symbol('whole timeout')
 
 export interface WhenReadyOptions {
   /** In ms. Infinity: no timeout. */

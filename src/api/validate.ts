@@ -3,7 +3,7 @@ import { checkBoolean, checkInteger, checkOptions, checkSize, describe } from '.
 import { checkConditions } from '../base/conditions.js'
 import { hideSecrets } from '../secrets.js'
 import type { QuotaOptions } from './quota.js'
-import type { QuotaLimits } from '../machine/index.js'
+import type { QuotaLimits } from '../kv/index.js'
 
 export { checkNamespace, isNamespace, MAX_NAMESPACE_BYTES } from '../base/namespace.js'
 

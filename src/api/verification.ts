@@ -44,7 +44,7 @@ export interface VerifyOperations {
    * Makes all members check their data on disk and compare their states now. They do that by themselves every six hours. A client needs the
    * role `admin`.
    *
-   * @throws MembershipError with the names of the members that are too old for it; NoLeaderError; UnavailableError after `timeout`
+   * @throws NoLeaderError; UnavailableError after `timeout`
    */
   verify: (options?: VerifyOptions) => Promise<Verification>
 }

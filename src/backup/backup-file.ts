@@ -33,7 +33,7 @@ export interface BackupHeader {
   readonly revision?: number | undefined
   /** When the backup began, in ISO 8601. It has every write that was acknowledged before that time. */
   readonly createdAt: string
-  /** The settings that a pool's directory has for the namespace. Absent outside a pool, and if an older member has served the backup. */
+  /** The settings that a pool's directory has for the namespace. Absent outside a pool, and in backups of early releases. */
   readonly poolSettings?: object | undefined
   /** True if another member contradicted the state of the member that made the backup, so that it may be wrong. Absent otherwise. */
   readonly disputed?: boolean | undefined

@@ -57,15 +57,14 @@ export function utf8Bytes (text: string): Uint8Array {
   return bytes
 }
 
-const scratch = Buffer.alloc(SHORT_TEXT)
-
 /** Returns a string with one character for each byte. It works as a key of a Map, and `<` orders two of them as it orders the bytes. */
 export function byteString (bytes: Uint8Array, from = 0, end = bytes.length): string {
   const length = end - from
   if (length > SHORT_TEXT) return Buffer.from(bytes.buffer, bytes.byteOffset + from, length).toString('latin1')
   // V8 keeps short arrays in its heap. Reading `bytes.buffer` would move them out of it, which costs much more than this copy.
-  for (let i = 0; i < length; i++) scratch[i] = bytes[from + i]
-  return scratch.toString('latin1', 0, length)
+  const codes = new Array<number>(length)
+  for (let i = 0; i < length; i++) codes[i] = bytes[from + i]
+  return String.fromCharCode(...codes)
 }
 
 /** Returns the bytes that {@link byteString} has made a string of. They may share their buffer; see {@link allocateShared}. */

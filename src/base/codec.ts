@@ -141,8 +141,10 @@ export function writeU32 (out: Uint8Array, offset: number, value: number): void 
 
 export function writeU64 (out: Uint8Array, offset: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) throw new CodecError(`${value} is not a safe integer of 0 or more`)
-  writeU32(out, offset, Math.floor(value / 0x1_0000_0000))
-  writeU32(out, offset + 4, value >>> 0)
+  for (let i = 3, high = Math.floor(value / 0x1_0000_0000) >>> 0, low = value >>> 0; i >= 0; i--, high >>>= 8, low >>>= 8) {
+    out[offset + i] = high
+    out[offset + 4 + i] = low
+  }
 }
 
 /** The caller must have checked that 4 bytes are there. */

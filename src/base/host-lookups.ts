@@ -1,9 +1,7 @@
 import dns from 'node:dns'
 import { promisify } from 'node:util'
-import { defer } from './async/deferred.js'
 import { whenAborted } from './async/signals.js'
 import { dropOldest } from './drop-oldest.js'
-import type { Deferred } from './async/deferred.js'
 import type { LookupAddress, LookupOptions } from 'node:dns'
 import type { LookupFunction } from 'node:net'
 
@@ -15,7 +13,7 @@ const MAX_PASSES = 8
 interface Lookup {
   readonly host: string
   readonly options: LookupOptions
-  readonly callers: Set<Deferred<LookupAddress[]>>
+  readonly callers: Set<PromiseWithResolvers<LookupAddress[]>>
 }
 
 /** The lookups that wait or run, by name and options, in the order of their arrival. */
@@ -33,7 +31,7 @@ export async function lookUpHost (host: string, options: LookupOptions, signal?:
   signal?.throwIfAborted()
   const key = JSON.stringify([host, options])
   const lookup = lookups.get(key) ?? { host, options, callers: new Set() }
-  const caller = defer<LookupAddress[]>()
+  const caller = Promise.withResolvers<LookupAddress[]>()
   lookup.callers.add(caller)
   lookups.set(key, lookup)
   const stopListening = whenAborted(signal, () => {

@@ -4,9 +4,8 @@
  */
 export interface LeaseClaim { readonly id: number, readonly claim: string }
 
-/** Returns the claims to send for a lease. There is none if its group was too old for that. */
-export const claimsOf = ({ id, claim }: { readonly id: number, readonly claim?: string | undefined }): LeaseClaim[] =>
-  claim === undefined ? [] : [{ id, claim }]
+/** Returns the claims to send for a lease. */
+export const claimsOf = ({ id, claim }: LeaseClaim): LeaseClaim[] => [{ id, claim }]
 
 /** Returns the field of a request that has the claims. */
 export const claimsField = (claims: readonly LeaseClaim[] = []): { claims?: { list: LeaseClaim[] } } =>

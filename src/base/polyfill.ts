@@ -1,5 +1,5 @@
-// Adds functions that libp2p 3 calls and some runtimes lack. Import this module before anything that imports libp2p. A runtime that has a
-// function keeps its own.
+// Adds functions that raftmesh and libp2p 3 call, and that some runtimes lack.
+// Import this module before anything that imports libp2p. A runtime that has a function keeps its own.
 import { BroadcastChannel as NodeBroadcastChannel } from 'node:worker_threads'
 
 // Node 20 lacks this one.

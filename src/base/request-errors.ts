@@ -37,4 +37,4 @@ export class NotMemberError extends NoLeaderError { static override readonly nam
 export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
 
 /** Ends the message of a client or pool that its node has closed. The usual cause is a forgotten `await`. */
-export const NODE_HAS_STOPPED = 'its node has stopped: await all calls before stop() or shutdown()'
+export const NODE_HAS_STOPPED = 'its node has stopped: await all calls before stop() or shutdown(), or use another node'

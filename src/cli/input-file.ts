@@ -46,14 +46,14 @@ export async function readBytes (path: string, what: string, most = MAX_CREDENTI
 
 /** Like {@link readBytes}, for a text file in any form that {@link decodeText} knows. */
 export async function readText (path: string, what: string, most?: number): Promise<string> {
-  return textOf(await readBytes(path, what, most), `${what} ${path}`)
+  return await textOf(await readBytes(path, what, most), `${what} ${path}`)
 }
 
 /** Like {@link readText}, but reads standard input for `-`. */
 export async function readTextOrInput (path: string, what: string, most: number): Promise<string> {
   if (path !== STANDARD_STREAM) return await readText(path, what, most)
   const name = `${what} on standard input`
-  return textOf(await readAtMost(process.stdin, name, most), name)
+  return await textOf(await readAtMost(process.stdin, name, most), name)
 }
 
 /** Returns the argument, or the bytes of standard input for `-`. */
@@ -83,9 +83,9 @@ async function readAtMost (source: AsyncIterable<Uint8Array>, what: string, most
   return Buffer.concat(pieces)
 }
 
-function textOf (bytes: Uint8Array, what: string): string {
+async function textOf (bytes: Uint8Array, what: string): Promise<string> {
   try {
-    return decodeText(bytes)
+    return await decodeText(bytes)
   } catch (cause) {
     throw unreadable(what, cause)
   }

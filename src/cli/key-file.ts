@@ -1,8 +1,7 @@
 import { EncryptionKeyError, InvalidArgumentError } from '../errors.js'
 import { KeyRing } from '../crypto/index.js'
 import { openToOthers } from '../base/owner-only.js'
-import { tryDecodeText } from '../base/text-file.js'
-import { readBytes, refuseSecretAsPath } from './input-file.js'
+import { readText, refuseSecretAsPath } from './input-file.js'
 import type { Parsed } from './command.js'
 
 /** Several parts of a command may need the keys, and a pipe can be read only once. */
@@ -44,20 +43,16 @@ async function readRing (path: string): Promise<KeyRing> {
 }
 
 async function readKeys (path: string): Promise<string[]> {
-  let bytes: Buffer
+  let text: string
   let problem: string | undefined
   try {
     refuseSecretAsPath(path, '--key-file or RAFTMESH_KEY_FILE')
     problem = await openToOthers(path)
-    bytes = await readBytes(path, 'the key file')
+    text = await readText(path, 'the key file')
   } catch (cause) {
     throw new EncryptionKeyError(cause instanceof InvalidArgumentError ? cause.message : `Cannot read the key file ${path}`, { cause })
   }
   if (problem !== undefined) throw new EncryptionKeyError(`The key file ${problem}. If somebody else may have read it, rotate the key`)
-  const text = tryDecodeText(bytes)
-  if (text === undefined) {
-    throw new EncryptionKeyError(`The key file ${path} is not UTF-8 or UTF-16 text: write each key as one line of base64`)
-  }
   const keys = text.split(/\r\n?|\n/).flatMap((line, i) => line.trim() === '' ? [] : [checkKey(line, i + 1, path)])
   if (keys.length > 0) return keys
   throw new EncryptionKeyError(`The key file ${path} is empty: copy the key of the namespace into it. ` +

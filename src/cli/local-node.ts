@@ -56,7 +56,7 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   get namespaces (): readonly string[] { return this.greeting.namespaces }
 
-  get used (): readonly string[] { return this.greeting.used ?? [] }
+  get used (): readonly string[] { return this.greeting.used }
 
   get asOperator (): OneNode { return { peerId: this.peerId, port: this, label: `the node on ${this.dataDir}`, self: this.greeting.peer } }
 

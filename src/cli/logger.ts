@@ -1,20 +1,15 @@
-import { fitAdvice } from '../api/advice.js'
 import { escapeLine } from '../base/escape-line.js'
 import { messageOf } from '../errors.js'
 import { ProcessWarnings } from '../node/reports/process-warnings.js'
 import type { Failure, Log } from '../base/log.js'
 import type { WarningKind } from '../node/reports/process-warnings.js'
 
-class CommandWarnings extends ProcessWarnings {
-  override emit (kind: WarningKind, message: string): void { super.emit(kind, fitAdvice(message, 'cli')) }
-}
-
 /**
  * Returns the logger for the node of a command. It leaves out the warnings whose cause the commands print in their own form.
  * A command that waits for a lock is a standby, and may wait for months.
  */
 export function commandLogger (...omitted: WarningKind[]): ProcessWarnings {
-  return new CommandWarnings(['group', 'handler', 'lock', 'repair', 'split', 'waiting', ...omitted])
+  return new ProcessWarnings(['group', 'handler', 'lock', 'repair', 'split', 'waiting', ...omitted])
 }
 
 /** Returns the log for a client that has no node of its own. It gives the same warnings as {@link commandLogger}. */

@@ -1,6 +1,5 @@
 import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError, isError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
-import { fitAdvice } from '../api/advice.js'
 import { escapeLine } from '../base/escape-line.js'
 import { UsageError } from './usage-error.js'
 import { hideSecretsInLog } from '../secrets.js'
@@ -52,15 +51,15 @@ export function toJson (value: unknown): string {
 const EXACT_FIELDS = ['namespace', 'pool', 'subject', 'address', 'addresses', 'url']
 
 /**
- * Returns a line of a log as JSON. Its texts are worded for the command line and show no secrets, except in the fields for namespaces and
- * addresses. `exact` names further such fields.
+ * Returns a line of a log as JSON. Its texts show no secrets, except in the fields for namespaces and addresses.
+ * `exact` names further such fields.
  */
 export function toLogJson (fields: object, exact: readonly string[] = []): string {
   const isExact = (name: string): boolean => EXACT_FIELDS.includes(name) || exact.includes(name)
   const lists = new Set<unknown>()
   return JSON.stringify(fields, function (this: unknown, name, value: unknown) {
     if (isExact(name) && Array.isArray(value)) lists.add(value)
-    return typeof value !== 'string' || isExact(name) || lists.has(this) ? value : fitAdvice(hideSecretsInLog(value), 'cli')
+    return typeof value !== 'string' || isExact(name) || lists.has(this) ? value : hideSecretsInLog(value)
   })
 }
 
@@ -110,11 +109,11 @@ export function errorText (error: unknown): string {
   const { cause } = error
   const more = isError(cause) && !error.message.includes(cause.message) ? ` (${cause.message})` : ''
   // The message of a JSON error quotes the text, which may have several lines.
-  return fitAdvice(hideSecretsInLog(error.message + more), 'cli').replaceAll('\n', ' ')
+  return hideSecretsInLog(error.message + more).replaceAll('\n', ' ')
 }
 
 /** Returns a warning about the input of a command, as a line for standard error. */
 export function warningLine (message: string, json: boolean): string {
-  const fitted = fitAdvice(hideSecretsInLog(message), 'cli')
-  return json ? toJson({ level: 'warn', message: fitted }) : `raftmesh: warning: ${fitted}`
+  const shown = hideSecretsInLog(message)
+  return json ? toJson({ level: 'warn', message: shown }) : `raftmesh: warning: ${shown}`
 }

@@ -7,7 +7,7 @@ import type { ClientInit, ReachedNode } from './reached-node.js'
 
 /**
  * Returns a client whose requests the node passes on with its own rights: to a name of its pool, or for the empty name, to the directory.
- * Undefined if the node does not: the command is not its operator, it is in no such pool, or it is too old.
+ * Undefined if the node does not: the command is not its operator, or it is in no such pool.
  *
  * @throws UnknownNamespaceError if the pool has no such name
  */
@@ -23,7 +23,6 @@ export async function passedClient (node: ReachedNode, pool: string, name: strin
   const { encryptionKey: keys, timeoutMs, signal } = init
   const [empty, limits] = [{ namespace, forwarded: false, timeoutMs: peerTimeout(timeoutMs) }, { keys, timeoutMs, signal }]
   try {
-    // It asks for nothing, because an older node would carry it out in the directory.
     await port.request(node.peerId, empty, limits)
   } catch (error) {
     if (error instanceof RaftMeshError) return undefined

@@ -9,7 +9,7 @@ import type { ReachedNode } from './reached-node.js'
 export const ANSWER_MS = 10 * 60_000
 
 /**
- * Asks a node about one of its pools. Returns `no-pool` if it is in none of this name, or is too old for the question, and `no-rights` if
+ * Asks a node about one of its pools. Returns `no-pool` if it is in none of this name, and `no-rights` if
  * the caller is not its operator.
  */
 export async function askAboutPool (

@@ -126,8 +126,7 @@ export function counterNonce (counter: number): Uint8Array {
     throw new SealError(`counter ${counter} is not a safe integer of 0 or more: seal with a new key`)
   }
   // A short array of its own would be in V8's heap, and the cipher would have to move it out.
-  const out = allocateShared(COUNTER_NONCE_BYTES)
-  writeU32(out, 0, 0)
+  const out = allocateShared(COUNTER_NONCE_BYTES).fill(0)
   writeU64(out, 4, counter)
   return out
 }

@@ -3,7 +3,6 @@ import { emitWarning } from '../base/warn.js'
 import { isBytes, isPromise } from '../base/realms.js'
 import { EncryptionKeyError } from '../errors.js'
 import { copyOf, hex } from '../base/bytes.js'
-import { tryDecodeText } from '../base/text-file.js'
 import { deriveKey, KEY_BYTES } from './derive.js'
 
 /**
@@ -42,12 +41,12 @@ export class EncryptionKey {
     this.id = hex(this.#idBytes)
   }
 
-  /** The id as bytes. Each call returns a copy. */
+  /** @internal The id as bytes. Each call returns a copy. */
   get idBytes (): Uint8Array { return copyOf(this.#idBytes) }
 
   get [SECRET] (): Uint8Array { return copyOf(this.#secret) }
 
-  /** Derives a key for one use in one context; see `deriveKey`. */
+  /** @internal Derives a key for one use in one context; see `deriveKey`. */
   derive (use: string, salt: Uint8Array, context: ReadonlyArray<string | Uint8Array> = []): Uint8Array {
     return deriveKey(this.#secret, use, salt, context)
   }
@@ -106,7 +105,7 @@ export class KeyRing {
     this.#changed()
   }
 
-  /** Calls `listener` after each change of the ring. Returns a function that removes the listener. */
+  /** @internal Calls `listener` after each change of the ring. Returns a function that removes the listener. */
   onChange (listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => { this.#listeners.delete(listener) }
@@ -164,7 +163,7 @@ const warned = new Set<string>()
 /** Warns of text that was turned into bytes by mistake. The bytes stay the key, because data may be sealed with them already. */
 function warnIfText (bytes: Uint8Array, id: string): void {
   if (warned.has(id)) return
-  if (!KEY_TEXT.test(tryDecodeText(bytes)?.trim().split(/\s/, 1)[0] ?? '')) return
+  if (!KEY_TEXT.test(Buffer.from(bytes).toString().trim().split(/\s/, 1)[0])) return
   warned.add(id)
   emitWarning(`The encryption key ${id} was given as bytes that are base64 text, as from readFile(path) without 'utf8'. ` +
     'These bytes are another key than the text, which --key-file uses. For a new namespace, pass the text: readFile(path, \'utf8\'). ' +
@@ -181,8 +180,7 @@ export function notAKey (value: unknown): string {
 
 function secretBytes (secret: Secret): Uint8Array {
   const wrongType = (): string => `An encryption key must be bytes or base64 text, got ${notAKey(secret)}`
-  // A TypeError, because programs may catch it by that class.
-  if (secret === undefined || secret === null) throw new TypeError(wrongType())
+  if (secret === undefined || secret === null) throw new EncryptionKeyError(wrongType())
   const bytes = typeof secret === 'string' ? decodeBase64(secret.trim()) : Uint8Array.from(secret)
   if (bytes.length < KEY_BYTES) {
     if (typeof secret !== 'string' && !isBytes(secret)) throw new EncryptionKeyError(wrongType())

@@ -5,6 +5,7 @@ import { commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import type { StoreIdentityError } from '../errors.js'
 import { Scheduler } from '../scheduling/scheduler.js'
+import { StepQueue } from '../scheduling/step-queue.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
 import { LongTurn } from './loop/long-turn.js'
 import { RestTimer } from './loop/rest-timer.js'
@@ -14,7 +15,6 @@ import { Peers } from './loop/peers.js'
 import { SnapshotBuilder } from './snapshots/snapshot-builder.js'
 import { SnapshotSendQueue } from './snapshots/snapshot-send-queue.js'
 import { Ticker } from './loop/ticker.js'
-import { TurnQueue } from './loop/turn-queue.js'
 import { WriteQueue } from './loop/write-queue.js'
 import { silentLog } from '../base/log.js'
 import { UNLIMITED_ROOM } from '../storage/room.js'
@@ -25,7 +25,7 @@ import type { Log } from '../base/log.js'
 import type { NodeFacts } from '../base/group-safety.js'
 import type { NodeRoom } from '../storage/room.js'
 import type { OrderedStore } from '../storage/types.js'
-import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
+import type { Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
 import type { ActiveGroup, GroupHost } from './group/active-group.js'
 import type { GroupHandle } from './group/group-handle.js'
 import type { GroupSnapshots, Trimmable } from './group/group-snapshots.js'
@@ -87,9 +87,11 @@ export class Engine implements GroupHost {
   readonly #groups = new Map<string, HostedGroup>()
   /** Cluster ids of the groups that are being opened. */
   readonly #opening = new Set<string>()
-  readonly #groupsWithWork = new TurnQueue<ActiveGroup>()
+  /** The work of each group counts as one step. */
+  readonly #groupsWithWork = new StepQueue<ActiveGroup>(1)
+  /** The groups that enter that queue when the next turn begins, so that none works twice in a turn. */
+  #requesters: ActiveGroup[] = []
   #isScheduled = false
-  readonly #beforeTurn = new Set<() => void>()
   readonly #longTurn: LongTurn
   #isInTurn = false
   #started = false
@@ -148,7 +150,6 @@ export class Engine implements GroupHost {
   async stop (): Promise<void> {
     await Promise.all(this.groups().map(async handle => { await handle.close() }))
     this.#stopped = true
-    this.#runBeforeTurn()
     this.ticker.stop()
     this.restTimer.stop()
     this.peers.stop()
@@ -221,7 +222,7 @@ export class Engine implements GroupHost {
   requestTurn (group: ActiveGroup): void {
     if (group.turnRequested) return
     group.turnRequested = true
-    this.#groupsWithWork.push(group, this.scheduler.steady.standingOf(group.namespace))
+    this.#requesters.push(group)
     this.#schedule()
   }
 
@@ -258,38 +259,23 @@ export class Engine implements GroupHost {
     this.scheduler.control(this.#turn)
   }
 
-  /** Calls back at the start of the next turn, so that what the callback proposes is still part of that turn. */
-  readonly nextTurn: Pick<Clock, 'setImmediate'> = {
-    setImmediate: fire => {
-      if (this.#stopped) return this.clock.setImmediate(fire)
-      const call = (): void => { fire() }
-      this.#beforeTurn.add(call)
-      this.#schedule()
-      return { cancel: () => { this.#beforeTurn.delete(call) } }
-    }
-  }
-
-  #runBeforeTurn (): void {
-    for (const call of this.#beforeTurn) {
-      this.#beforeTurn.delete(call)
-      call()
-    }
-  }
-
   readonly #turn = (): void => {
     if (this.#stopped) return
-    this.#runBeforeTurn()
     this.#isScheduled = false
     this.#turns++
     this.#isInTurn = true
     const now = this.clock.now()
     const worked: ActiveGroup[] = []
-    // A group that still has work after its share is queued again, for a later turn.
-    for (const group of this.#groupsWithWork.take()) {
+    const queue = this.#groupsWithWork
+    for (const group of this.#requesters) queue.push(group.namespace, group, this.scheduler.weightOf(group.namespace))
+    this.#requesters = []
+    while (queue.length > 0) {
+      const group = queue.shift()
+      queue.charge(1)
       group.turnRequested = false
       group.work(now)
       worked.push(group)
-      if (this.scheduler.isRoundOver) break
+      if (this.#groupsWithWork.length > 0 && this.scheduler.isRoundOver) break
     }
     // First, so that the followers write to their disks while this node writes to its own.
     this.network.flush?.()
@@ -302,7 +288,7 @@ export class Engine implements GroupHost {
       else this.#apply(group)
     }
     this.#isInTurn = false
-    if (this.#groupsWithWork.length > 0) this.#schedule()
+    if (queue.length > 0) this.#schedule()
   }
 
   #apply (group: ActiveGroup): void {
@@ -354,7 +340,9 @@ export class Engine implements GroupHost {
   }
 
   readonly #handler: NetworkHandler = {
-    onFrame: frame => { this.#onFrame(frame) },
+    onFrame: frame => {
+      if (this.#groupFor(frame.clusterId)?.wake().accept(frame) !== true) this.#framesRefused++
+    },
     onPeerUp: peer => {
       this.observer?.onLink(peer)
       this.peers.up(peer)
@@ -365,10 +353,6 @@ export class Engine implements GroupHost {
     },
     onSnapshotOffer: async offer => await this.#groupOffered(offer)?.stageSnapshot(offer),
     onSnapshotReceived: async offer => { await this.#groupOffered(offer)?.snapshotReceived(offer) }
-  }
-
-  #onFrame (frame: GroupFrame): void {
-    if (this.#groupFor(frame.clusterId)?.wake().accept(frame) !== true) this.#framesRefused++
   }
 
   /** The group that a snapshot is offered to, if its member is on this node. */

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import { defer } from '../base/async/deferred.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { COMMAND_SET } from '../base/command-set.js'
 import {
@@ -55,7 +54,7 @@ export class Formation implements AsyncDisposable {
   readonly #timings: FormationTimings
   /** The last error of each peer that refused this node, by peer id. */
   readonly #refusals = new LazyMap<string, Error>()
-  readonly #greeting = defer()
+  readonly #greeting = Promise.withResolvers<void>()
   #onOutcome: ((outcome: CoreOutcome) => void) | undefined
   #onBroken: ((error: Error) => void) | undefined
   #onRest: (() => void) | undefined
@@ -92,7 +91,7 @@ export class Formation implements AsyncDisposable {
     if (isFixed(own) && isFixed(view.policy) && own !== view.policy && !hasGroup) {
       throw new FormationError(
         `${this.ports.self.peer} forms ${this.ports.namespace} by "${own}", and ${from} by "${view.policy}": ` +
-        'use the same bootstrap.mode, and the same expect or founders, on all nodes'
+        'use the same bootstrap.mode, and the same expect or founders, on all nodes (--bootstrap-mode, --expect, --founder)'
       )
     }
     // A member responds, so that the peer learns of the group.
@@ -145,7 +144,7 @@ export class Formation implements AsyncDisposable {
     const core = await this.#load()
     signal?.throwIfAborted()
     this.#closing.throwIfAborted()
-    const { promise, resolve, reject } = defer<CoreOutcome>()
+    const { promise, resolve, reject } = Promise.withResolvers<CoreOutcome>()
     promise.catch(() => {}) // It may be rejected after `run` has ended.
     this.#onOutcome = resolve
     this.#onBroken = reject
@@ -245,7 +244,7 @@ export class Formation implements AsyncDisposable {
     // The incarnation must be durable before a peer learns of it. If a founder crashed and came back under another incarnation, a founder
     // set that others have promised with the old one could never be founded.
     if (saved === undefined) {
-      await this.#joinConvoy()
+      await this.#joinBatch()
       await this.#save(record)
     }
     const { mode, expect, founders, maxFounders, timeout, threshold } = this.options
@@ -301,14 +300,14 @@ export class Formation implements AsyncDisposable {
       const core = await this.#load()
       const effects = step(core)
       if (effects.save) {
-        await this.#joinConvoy()
+        await this.#joinBatch()
         await this.#save(core.record)
         // One sync of the disk ends the saves of many namespaces.
         if (share.isOver) await share.turn()
       }
       for (const [phase, detail] of effects.progress) this.ports.onProgress(phase, detail)
       if (effects.send.length > 0 || onView !== undefined) {
-        await this.#joinConvoy()
+        await this.#joinBatch()
         const view = encodeView({
           ...core.view(this.#now),
           ...this.ports.slots.hasBacklog ? { hasBacklog: true } : {},
@@ -331,9 +330,9 @@ export class Formation implements AsyncDisposable {
     return done
   }
 
-  #joinConvoy (): Promise<void> | undefined {
-    const departure = this.ports.slots.convoy.join()
-    return departure && this.ports.share.timed(departure)
+  #joinBatch (): Promise<void> | undefined {
+    const flushed = this.ports.slots.batcher.join()
+    return flushed && this.ports.share.timed(flushed)
   }
 
   async #save (record: FormationRecord): Promise<void> {
@@ -528,9 +527,10 @@ const mayHaveGroup = (refusal: Error): boolean => !(refusal instanceof Formation
 /** Describes what a node waits for in its mode, if nothing else is in the way. */
 function describeGoal ({ mode, timeout, expect, founders = [] }: FormationOptions): string {
   switch (mode) {
-    case 'auto': return `it looks for other nodes of the namespace for up to ${elapsed(timeout)} (bootstrap.timeout), then founds a group`
-    case 'expect': return `it waits until ${expect} nodes of the namespace have found each other (bootstrap.expect)`
-    case 'founders': return `it waits for the founders ${names(founders)} (bootstrap.founders)`
+    case 'auto': return `it looks for other nodes of the namespace for up to ${elapsed(timeout)} ` +
+      '(bootstrap.timeout, or --bootstrap-timeout), then founds a group'
+    case 'expect': return `it waits until ${expect} nodes of the namespace have found each other (bootstrap.expect, or --expect)`
+    case 'founders': return `it waits for the founders ${names(founders)} (bootstrap.founders, or --founder)`
     case 'join': return 'it waits for other nodes to found a group (bootstrap.mode is join, or this node is a learner)'
     case 'force': return 'it founds a group alone'
   }

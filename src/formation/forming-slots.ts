@@ -1,5 +1,5 @@
 import { admits } from '../scheduling/admission.js'
-import { Convoy } from '../scheduling/upkeep-batcher.js'
+import { UpkeepBatcher } from '../scheduling/upkeep-batcher.js'
 import type { Admission } from '../scheduling/admission.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Scheduler } from '../scheduling/scheduler.js'
@@ -36,7 +36,7 @@ const BUSY = { namespaces: 8, ms: 30_000 }
  * and each further group would add elections that time out.
  */
 export class FormingSlots {
-  readonly convoy: Convoy
+  readonly batcher: UpkeepBatcher
   /** Functions that start the namespaces that wait for a slot. `isCalled`: without a slot. */
   readonly #waiting = new Map<string, (isCalled: boolean) => void>()
   /** Their names, the next one last. Also has the names of some that do not wait any more. */
@@ -55,7 +55,7 @@ export class FormingSlots {
     private readonly clock: Clock,
     private readonly searches: { readonly hasBacklog: boolean },
     private readonly scheduler: Pick<Scheduler, 'upkeepDelayMs' | 'control'>
-  ) { this.convoy = new Convoy(clock, scheduler) }
+  ) { this.batcher = new UpkeepBatcher(clock, scheduler) }
 
   /** Whether this node has a backlog of searches. */
   get hasBacklog (): boolean { return this.searches.hasBacklog }

@@ -12,7 +12,6 @@ import type { JoinerGroup, SignedJoin } from './types.js'
 import type { UnknownSenders } from './unknown-senders.js'
 import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { TaskLimit } from '../scheduling/task-limit.js'
-import type { Turns } from '../base/async/turns.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Configuration, MemberId } from '../raft/types.js'
 
@@ -25,8 +24,13 @@ export interface JoinerPorts {
   readonly group: JoinerGroup
   /** Limits how many groups of this node ask at the same time whether they were left without a leader because of a removal. */
   readonly inquiries: Pick<TaskLimit, 'run'>
+  /**
+   * Has a backlog while this node is still opening its namespaces. It asks nobody for a missing leader then: after a restart of all nodes,
+   * the requests of hundreds of groups would take the time that the others need to open them.
+   */
+  readonly openings: { readonly hasBacklog: boolean }
   /** Limits how many groups this node joins at the same time. */
-  readonly joinings: Pick<Turns, 'run'>
+  readonly joinings: Pick<TaskLimit, 'run'>
   /** The role that this node wants. */
   readonly role: 'voter' | 'learner'
   /** Whether this member was in a configuration of its group already. If it is not in one any more, it was removed. */
@@ -170,7 +174,7 @@ export class Joiner {
    * link comes up, and the group may not have been open then.
    */
   noteHosts (hosts: readonly string[]): void {
-    if (!this.#seeksLeader) return
+    if (!this.#seeksLeader || this.ports.openings.hasBacklog) return
     const known = this.ports.group.trustedPeers()
     // A new member knows nobody whom it could ask.
     if (known.size > 0) for (const peer of hosts) if (!known.has(peer)) this.ports.unknownSenders().met(peer)
@@ -199,6 +203,7 @@ export class Joiner {
       // Not after each lost election. On an overloaded node, the requests of many groups without a leader would delay the next elections.
       const left = Math.max(this.#leaderlessSince + LEADERLESS_MS, this.#inquireAt) - this.ports.clock.now()
       if (left > 0) return left
+      if (this.ports.openings.hasBacklog) return LEADERLESS_MS
       const { signal } = stopping
       const waitMs = await this.ports.inquiries.run(async () => await this.#inquire(signal), signal)
       this.#inquireAt = this.ports.clock.now() + waitMs

@@ -23,5 +23,5 @@ export function describeOtherKind (group: string, isBuiltIn: boolean): string {
     ? `${group} has the built-in key-value store, and this node has a state machine of its program. ` +
       'Nothing is lost: start this node without the option "machine", or give its namespace another name'
     : `${group} has a state machine of its program, and this node has the built-in key-value store. ` +
-      'Nothing is lost: start this node with the option "machine"'
+      'Nothing is lost: run this node in the program that has that state machine (option "machine")'
 }

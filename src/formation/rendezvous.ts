@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { backoffMs } from '../base/async/backoff.js'
-import { defer } from '../base/async/deferred.js'
 import { limited, LinkedSignal } from '../base/async/signals.js'
 import { TimedShare } from '../scheduling/timed-share.js'
 import { FRESH_ATTEMPT_MS, GREETING_MS } from './pure/timings.js'
@@ -12,7 +11,6 @@ import type { Lane, Query } from './query-queue.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Scheduler } from '../scheduling/scheduler.js'
 import type { Deadlines } from '../base/async/signals.js'
-import type { Deferred } from '../base/async/deferred.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Logger, PeerId } from '@libp2p/interface'
 
@@ -219,7 +217,7 @@ interface Surroundings extends RendezvousInit {
 
 /** A founder's wait for a search. */
 interface Confirmation {
-  readonly result: Deferred<undefined>
+  readonly result: PromiseWithResolvers<undefined>
   readonly limitMs: number
   /** Start of the time limit. It moves on while this namespace waits for its turn behind queries that work. */
   since: number
@@ -327,7 +325,7 @@ export class Registration {
   async confirm (limitMs: number): Promise<void> {
     const { clock, routing, confirming, share: { waitedMs } } = this.around
     if (this.#isClosed || this.#searchedAt >= Math.max(clock.now() - RECENT_MS, routing.countsSince())) return
-    const waiting = this.#confirmation ??= { result: defer(), limitMs, since: clock.now(), waitedMs, dueAt: Infinity }
+    const waiting = this.#confirmation ??= { result: Promise.withResolvers(), limitMs, since: clock.now(), waitedMs, dueAt: Infinity }
     confirming.add(this)
     const peers = routing.wholeMesh()
     const task = this.#isFindable ? this.#searching : this.#announcing

@@ -185,7 +185,7 @@ export class Steward implements AsyncDisposable {
     if (!claim.byHand && isRemoved(this.ports.records.read(status.configuration), claim.peer)) {
       throw new RemovedError(
         `peer ${claim.peer} was removed by an operator: ` +
-        'to bring it back, name it in "raftmesh member add" or addVoter(), or call joinVoter() on the node itself'
+        'to bring it back, name it in "raftmesh member add", addVoter() or PUT /v1/members/{peer}, or call joinVoter() on the node itself'
       )
     }
     if (claim.peer === peerOf(this.ports.group.self)) {

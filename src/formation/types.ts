@@ -87,7 +87,7 @@ export interface FormationPorts {
   /** Returns whether the group of this node waits for another one of its name. Absent: it never does. */
   readonly groupWaits?: () => boolean
   /** Shared by all namespaces of the node. */
-  readonly slots: Pick<FormingSlots, 'convoy' | 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
+  readonly slots: Pick<FormingSlots, 'batcher' | 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
   /** Shared likewise. Absent: each founding waits for a silent peer anew. */
   readonly silences?: PeerSilences | undefined
   /** The formation record on disk. `save` resolves once the record is synced. */

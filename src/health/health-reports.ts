@@ -21,7 +21,7 @@ export interface HealthReportsInit {
 }
 
 const REQUEST_MS = 2_000
-/** Pauses after a failed exchange. A neighbour with an older version refuses every one. */
+/** Pauses after a failed exchange. */
 const RETRY = { minMs: 250, maxMs: 10 * 60_000 }
 /** After this number of failures, a neighbour that has never reported is tried only while this node has other work. */
 const FIRST_TRIES = 6

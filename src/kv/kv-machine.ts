@@ -106,6 +106,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #cacheBudget: KvBudgets['caches'] | undefined
   readonly #viewBudget: KvBudgets['views'] | undefined
   readonly #serving: Share
+  readonly #applyShare: Share
   readonly #upkeep: Share
   readonly #clock: MachineClock
   readonly #closing = new LazyAbortController()
@@ -168,13 +169,14 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#clock = options.clock ?? systemClock
     const scheduler = options.scheduler ?? (options.clock && new Scheduler(options.clock))
     this.#serving = scheduler?.serving(namespace) ?? UNLIMITED_SHARE
+    this.#applyShare = scheduler?.applying(namespace) ?? UNLIMITED_SHARE
     this.#upkeep = scheduler?.upkeep(namespace) ?? UNLIMITED_SHARE
     this.#cacheBudget = options.budgets?.caches
     this.#viewBudget = options.budgets?.views
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({
       clock: this.#clock,
-      serving: this.#serving,
+      serving: this.#applyShare,
       upkeep: this.#upkeep,
       budget: options.budgets?.pending,
       applied: () => this.#applied,
@@ -311,11 +313,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   async #runRest (run: ApplyRun, wait: Wait | undefined): Promise<Uint8Array[]> {
     while (wait !== undefined) {
       this.#reportChanges(run)
-      if (wait === YIELD) await this.#serving.turn()
+      if (wait === YIELD) await this.#applyShare.turn()
       else {
         const region = this.#names.missed(wait)
         if (region !== undefined) await this.#loadRegion(region)
-        run.ranges.add(wait, await this.#loadRange(wait, this.#serving))
+        run.ranges.add(wait, await this.#loadRange(wait, this.#applyShare))
       }
       // After the loss of the directory, a backup can still save the state, but only with whole entries.
       if (!(this.#failure instanceof DirectoryLostError)) this.#assertUsable()
@@ -366,17 +368,17 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Runs the commands of an entry that have no result yet. Returns what the next one must wait for. */
   #runCommands (run: ApplyRun, { commands, results }: OpenEntry, time: number): Wait | undefined {
-    while (this.#unstage(this.#serving)) {
+    while (this.#unstage(this.#applyShare)) {
       if (results.length === commands.length) return undefined
       const bytes = commands[results.length]
-      if (run.command === undefined && run.isLookDue(bytes) && this.#serving.isOver) {
+      if (run.command === undefined && run.isLookDue(bytes) && this.#applyShare.isOver) {
         run.notePause()
         break
       }
       try {
         const work = run.command ?? this.#startCommand(run, bytes, time)
         if (isSteps(work)) {
-          const step = advanceSteps(run.command = work, this.#serving)
+          const step = advanceSteps(run.command = work, this.#applyShare)
           if (step.done !== true) break
           results.push(step.value)
         } else results.push(work)
@@ -738,7 +740,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Only while a run waits for it, so that no command changes the region meanwhile. */
   async #loadRegion (region: Region): Promise<void> {
     const tables = this.#tables
-    const names = await readNames(tables, this.#layers, region, this.#names.room, this.#serving)
+    const names = await readNames(tables, this.#layers, region, this.#names.room, this.#applyShare)
     if (tables === this.#tables) this.#names.loaded(region, names)
   }
 

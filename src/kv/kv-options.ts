@@ -17,7 +17,7 @@ export interface KvMachineOptions extends FlushOptions {
   readonly log?: ReadableLog
   readonly clock?: MachineClock
   /** The scheduler of its node. Default: one of its own on its `clock`. With neither, as in offline commands, it never pauses. */
-  readonly scheduler?: Pick<Scheduler, 'serving' | 'upkeep'> | undefined
+  readonly scheduler?: Pick<Scheduler, 'serving' | 'applying' | 'upkeep'> | undefined
   /** Limits the memory of all machines of a node together. Default: only the limits of this machine apply. */
   readonly budgets?: KvBudgets | undefined
   /** Limits the scrub in `open`, which is given up if it would read more. Default: no limit. */

@@ -1,4 +1,3 @@
-import { defer } from '../base/async/deferred.js'
 import { untilSettled } from '../base/async/signals.js'
 import { UnavailableError } from '../errors.js'
 import type { Clock } from '../base/async/clock.js'
@@ -64,7 +63,7 @@ export class CallLimit {
     await untilSettled(this.clock, ms, ended)
     if (hasEnded) return await call
     this.#ms = Math.min(2 * ms, MAX_FACTOR * firstMs)
-    const { promise: released, resolve: release } = defer()
+    const { promise: released, resolve: release } = Promise.withResolvers<void>()
     this.#late = { hangsAt: this.clock.now() + HANGS_AFTER_MS, released, release }
     void ended.then(cleanUp).then(() => {
       this.#late = undefined

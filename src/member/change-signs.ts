@@ -1,5 +1,5 @@
 import { peerIdOf } from '../wire/peer-ids.js'
-import type { ClusterHost } from './cluster.js'
+import type { ClusterHost } from './cluster-host.js'
 
 /** Key of an internal getter of a member's handle, whose value is that of {@link signsOf}. */
 export const SIGNS = Symbol('signs')

@@ -2,13 +2,13 @@ import { isLargeAnswer } from '../requests/protocol/answer-size.js'
 import { InvalidArgumentError, UnavailableError } from '../errors.js'
 import { checkMachineVersion, machineVersionOf } from '../base/machine-version.js'
 import { forCaller, traceCalls, traceStream } from '../base/caller-stack.js'
-import { checkSignal, checkOptionNames } from '../base/arguments.js'
+import { checkOptionNames, checkSignal } from '../base/arguments.js'
 import { copyOf } from '../base/bytes.js'
 import { backupStream } from '../backup/backup.js'
 import { availabilityOf } from '../requests/member/availability.js'
-import { leaveInTurn } from '../requests/member/leaving.js'
-import { memberChanges, requestVote } from '../requests/protocol/member-changes.js'
+import { checkLeave, memberChanges, requestVote } from '../requests/protocol/member-changes.js'
 import { whenReady } from '../requests/member/when-ready.js'
+import { HeldWrites } from '../requests/member/held-writes.js'
 import { RestartWait } from '../requests/member/restart-wait.js'
 import { raiseMachineVersion } from '../requests/member/machine-version.js'
 import { emptyPolicy } from '../access/policy.js'
@@ -34,7 +34,7 @@ import { queryNames, withoutStaleness } from '../requests/protocol/queries.js'
 import { quotaStatus } from '../requests/protocol/quota-results.js'
 import { NotMemberError } from '../base/request-errors.js'
 import { checkVerify } from '../requests/protocol/verification.js'
-import { COMMAND_SET, commandSetOf } from '../base/command-set.js'
+import { COMMAND_SET } from '../base/command-set.js'
 import { damageIn } from '../storage/index.js'
 import { CronScheduler } from '../recipes/cron/scheduler.js'
 import { checkReady } from '../api/ready-options.js'
@@ -42,23 +42,21 @@ import { PendingWrite } from '../requests/protocol/pending-write.js'
 import { printAs } from '../base/print-as.js'
 import { SIGNS, signsOf } from './change-signs.js'
 import { successorIn } from '../recovery/restore/closing.js'
+import type { PeerId } from '@libp2p/interface'
+import type { EventHandler, TypedEventEmitter } from 'main-event'
 import type { Share } from '../scheduling/scheduler.js'
 import type { BackupSchedule } from '../backup/schedule/backup-schedule.js'
-import type { LeaveOptions as CheckedLeaveOptions } from '../requests/member/leaving.js'
-import type { MemberParts } from '../requests/member/member-parts.js'
 import type { MemberView } from './context/member-state.js'
-import type { OpenGroup } from './open-group.js'
 import type { MemberChanges } from '../requests/protocol/member-changes.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type {
-  ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions,
-  Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions, ApplyOptions
+  ApplyOptions, ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member,
+  ReadyOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
 } from '../api/api.js'
 import type { MemberInternals, WithInternals } from './context/internals.js'
 import type { QuotaOptions, QuotaStatus } from '../api/quota.js'
 import type { ChangedPolicy } from '../requests/handle/admin-handle.js'
 import type { BacklogContext } from '../requests/handle/backlog.js'
-import type { AskOptions, HandleContext, ProposeOptions } from '../requests/handle/handle.js'
 import type { PipeEnd } from '../requests/handle/pipe-end.js'
 import type { Proposed } from '../requests/protocol/proposed.js'
 import type { SessionInit } from '../requests/handle/session.js'
@@ -66,24 +64,9 @@ import type { RequestOptions } from '../requests/protocol/leader-call.js'
 import type { Answer, Query, QueryType } from '../requests/protocol/queries.js'
 import type { NodePresence } from '../recipes/cron/scheduler.js'
 import type { SnapshotReader } from '../backup/backup.js'
-import type { SetAside } from '../storage/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
-import type { PeerId } from '@libp2p/interface'
-import type { EventHandler, TypedEventEmitter } from 'main-event'
-
-/** The member behind the handle: its parts, its storage and the end of its life. */
-export interface ClusterHost extends MemberParts {
-  readonly setAside: readonly SetAside[] | undefined
-  readonly openGroup: OpenGroup | undefined
-  /** Number of repairs since `join`. */
-  readonly repairs: number
-  /** See `JoinerPorts.wish`. */
-  isWanted: boolean
-  dropSetAside: (incarnation?: string) => Promise<void>
-  leave: (options: CheckedLeaveOptions) => Promise<void>
-  destroy: (options: RequestOptions) => Promise<void>
-  close: (options?: AbortOptions) => Promise<void>
-}
+import type { AskOptions, CommandSource, HandleContext, ProposeOptions } from '../requests/handle/handle-context.js'
+import type { ClusterHost } from './cluster-host.js'
 
 type ListenerOptions = Parameters<TypedEventEmitter<ClusterEvents>['addEventListener']>[2]
 
@@ -106,6 +89,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   #madeReads: GatheredReads | undefined
   #madePolls: LongPolls | undefined
   #restartWait: RestartWait | undefined
+  #heldWrites: HeldWrites | undefined
   /** Exists while there are listeners, because it takes 2 KB. */
   #events: TypedEventEmitter<ClusterEvents> | undefined
 
@@ -143,11 +127,20 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get [PIPE_END] (): PipeEnd {
     const { signal, isForming, isResuming } = this.#member
     const starting = isForming ? 'forming' : isResuming && this.host.options.hasRequestTimeout !== true ? 'resuming' : undefined
-    const passOn: PipeEnd['passOn'] = async (...write) => {
-      if (this.#isStarting) await this.#whenStarted(write[3])
-      return await this.#writes.passOn(...write)
+    const { writes: { counters }, options: { requestMs }, servingGroup } = this.host
+    return {
+      signal, starting, servingGroup, counters, requestMs,
+      whyUnserved: () => this.#whyLeaderless(),
+      write: async (_what, bytes, kv, options) => await this.#writeWhenStarted(options, () => this.#write(bytes, kv, options)),
+      ask: async (query, options) => {
+        if (this.#mustWaitToAsk(query)) await this.#whenStarted(options)
+        return await this.#ask(query, options)
+      },
+      barrier: async options => {
+        if (this.#isStarting) await this.#whenStarted(options)
+        return await this.#barrier(options)
+      }
     }
-    return { ...this.#backlogContext, signal, starting, servingGroup: this.host.servingGroup, passOn }
   }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
@@ -165,37 +158,43 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     // Copied before the first wait, because the caller may reuse its buffer as soon as this call returns.
     const own = copyOf(command)
     try {
-      if (this.#isStarting) await this.#whenStarted(options)
-      this.host.machineKind?.checkCommand(own)
-      return await this.#writes.apply(own, options)
+      return await this.#writeWhenStarted(options, () => {
+        this.host.machineKind?.checkCommand(own)
+        return this.#writes.apply(own, options)
+      })
     } catch (error) {
       throw forCaller(error, options)
     }
   }
 
   /** Not `async`, because each waiting function takes about 400 bytes, and a burst has hundreds of thousands of calls. */
-  propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
+  propose (what: string, command: Uint8Array, options?: ProposeOptions, source?: CommandSource): Promise<Proposed> {
     try {
       this.host.kv.checkBuiltIn(what)
-      const decoded = checkKvCommand(command, this.host.options.limits)
-      if (!this.#isStarting) return this.#writes.propose(what, command, options, decoded)
+      const checked = checkKvCommand(command, this.host.options.limits, source)
+      // The caller may change the objects in `checked` while the write waits.
+      const decoded = this.#isStarting ? undefined : checked
+      return this.#writeWhenStarted(options, () => this.#writes.propose(what, command, options, decoded))
     } catch (error) {
       return Promise.reject(error)
     }
-    return this.#whenStarted(options).then(() => this.#writes.propose(what, command, options))
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     if (query.type !== 'machine') this.host.kv.checkBuiltIn(queryNames[query.type])
     if ('key' in query) checkKey(query.key, this.host.options.limits)
-    // A member serves these from its own disk, without a leader.
-    const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
     try {
-      if (isLocal ? this.#member.isForming : this.#isStarting) await this.#whenStarted(options)
+      if (this.#mustWaitToAsk(query)) await this.#whenStarted(options)
       return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
     } catch (error) {
       throw forCaller(error, options)
     }
+  }
+
+  #mustWaitToAsk<K extends QueryType> (query: Query<K>): boolean {
+    // A member serves these from its own disk, without a leader.
+    const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
+    return isLocal ? this.#member.isForming : this.#isStarting
   }
 
   get #polls (): LongPolls {
@@ -247,21 +246,22 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   async barrier (options?: AbortOptions): Promise<number> {
     checkOptionNames(options, 'barrier')
-    let index: number
     try {
       if (this.#isStarting) await this.#whenStarted(options)
-      index = await this.#reads.barrier(options ?? undefined)
+      return await this.#reads.barrier(options ?? undefined)
     } catch (error) {
       throw forCaller(error, options)
     }
+  }
+
+  async #barrier (options: AskOptions): Promise<number> {
+    const index = await this.host.reads.barrier(this.#requestOptions(options))
     // The program reads its own state machine next, and that is about to be closed and reset.
     if (this.#member.group === undefined) {
       throw new UnavailableError(`The membership of this node in ${this.namespace} ended during a barrier: try again`)
     }
     return index
   }
-
-  async commandSet (): Promise<number> { return commandSetOf(this.stats()) }
 
   async latestRevision (options?: AbortOptions): Promise<number> {
     this.host.kv.checkBuiltIn('watch')
@@ -313,15 +313,14 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   async leave (options?: LeaveOptions): Promise<void> {
     this.host.member.checkOpen()
-    await leaveInTurn(this.host, options)
+    await this.host.leave({ ...checkLeave(options), hasDefaultTimeout: options?.timeout === undefined })
   }
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')
     const { clusterId } = this
     if (this.#isStarting) await this.#whenStarted(options)
-    const limits = { timeoutMs: this.host.options.requestMs, signal: options?.signal, clusterId }
-    await this.host.node.procedures.run(async () => { await this.host.destroy(limits) }, limits.signal)
+    await this.host.destroy({ timeoutMs: this.host.options.requestMs, hasDefaultTimeout: true, signal: options?.signal, clusterId })
   }
 
   async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }
@@ -355,8 +354,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     checkOptionNames(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#isStarting) await this.#whenStarted(options)
-    const limits = this.#requestOptions(options)
-    await this.host.node.procedures.run(async () => { await this.host.admin.transfer(peer, limits) }, limits.signal)
+    await this.host.transfer(peer, { ...this.#requestOptions(options), hasDefaultTimeout: true })
   }
 
   policy (): GroupPolicy {
@@ -476,17 +474,20 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   get #writes (): GatheredWrites {
-    const { writes } = this.host
     return this.#madeWrites ??= new GatheredWrites({
       ...this.#backlogContext,
       slowPathBytes: () => this.host.route.slowPathBytes,
-      sendWrite: async (_what, bytes, kv, options) => await writes.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
+      sendWrite: (_what, bytes, kv, options) => this.#write(bytes, kv, options)
     })
   }
 
+  #write (bytes: Uint8Array, kv: boolean, options: ProposeOptions): Promise<Proposed> {
+    return this.host.writes.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
+  }
+
   get #reads (): GatheredReads {
-    return this.#madeReads ??= new GatheredReads(this.#backlogContext, async (query, options) => await this.#ask(query, options),
-      async options => await this.host.reads.barrier(this.#requestOptions(options)))
+    return this.#madeReads ??= new GatheredReads(this.#backlogContext, (query, options) => this.#ask(query, options),
+      options => this.#barrier(options))
   }
 
   get #backlogContext (): BacklogContext {
@@ -511,11 +512,25 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get #isStarting (): boolean { return this.#member.isForming || this.#member.isResuming }
 
   /** Waits for a group that is forming, or for the first leader after a restart. The timeout of the call starts afterwards. */
-  async #whenStarted ({ signal, timeoutMs, forward, isLimited }: ProposeOptions = {}): Promise<void> {
+  async #whenStarted (options: ProposeOptions = {}): Promise<void> {
+    const { signal, timeoutMs } = options
     if (this.#member.isForming) await this.#member.whenFormed(signal, timeoutMs)
-    if (!this.#member.isResuming || this.host.options.hasRequestTimeout === true) return
-    if (timeoutMs !== undefined || forward === false || isLimited === true) return
-    await (this.#restartWait ??= new RestartWait(this.host)).wait(signal)
+    if (this.#member.isResuming && this.#waitsAfterRestart(options)) await (this.#restartWait ??= new RestartWait(this.host)).wait(signal)
+  }
+
+  #waitsAfterRestart ({ timeoutMs, forward, isLimited }: ProposeOptions = {}): boolean {
+    return this.host.options.hasRequestTimeout !== true && timeoutMs === undefined && forward !== false && isLimited !== true
+  }
+
+  /** Calls `send` after {@link #whenStarted}, and after the earlier writes that have waited. */
+  #writeWhenStarted (options: ProposeOptions | undefined, send: () => Promise<Proposed>): Promise<Proposed> {
+    const { isForming, isResuming } = this.#member
+    if (isForming || (isResuming && this.#waitsAfterRestart(options))) {
+      return (this.#heldWrites ??= new HeldWrites()).hold(this.#whenStarted(options), send)
+    }
+    // After a restart, a write with a time limit must not end the wait of the others.
+    if (!isResuming || this.host.options.hasRequestTimeout === true) this.#heldWrites?.release()
+    return send()
   }
 
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {

@@ -117,7 +117,7 @@ export class MachineKindGuard {
    */
   readonly record = (configuration: Configuration): string | undefined => {
     const policy = policyOf(configuration)
-    const isDue = policy.machine === undefined && this.#skipped === 0 && commandSetOf(configuration) >= NEEDED_SETS.machineKind
+    const isDue = policy.machine === undefined && this.#skipped === 0
     return isDue ? encodePolicy({ ...policy, machine: this.#kind }) : undefined
   }
 

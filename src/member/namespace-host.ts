@@ -19,6 +19,7 @@ import { checkOwnState, ForeignStateError } from './own-state.js'
 import { foundersWarning } from './membership/founders-warning.js'
 import { LeaderRoute } from '../requests/member/leader-route.js'
 import { requestRemoval } from '../requests/member/leaving.js'
+import { inTurn } from '../requests/member/procedures.js'
 import { announceStop, mayMoveVote } from '../requests/member/stopping.js'
 import { callLeader as callLeaderWith } from '../requests/member/leader-calls.js'
 import { MemberAdmin } from '../requests/member/member-admin.js'
@@ -43,8 +44,8 @@ import { CronWorkerPresence } from '../kv/leader/cron-worker-presence.js'
 import { deletedError, untilDeleted } from '../requests/protocol/deletion.js'
 import { waitText } from '../requests/protocol/given-way.js'
 import { requireField } from '../requests/protocol/requests.js'
-import { checkNoPoolNames } from '../addons/pool/destruction.js'
 import { PendingWrite } from '../requests/protocol/pending-write.js'
+import type { PeerId } from '@libp2p/interface'
 import type { MemberAdminInit } from '../requests/member/member-admin.js'
 import type { MemberReadsInit } from '../requests/member/member-reads.js'
 import type { MemberWritesInit } from '../requests/member/member-writes.js'
@@ -55,11 +56,10 @@ import type { Log } from '../base/log.js'
 import type { ChosenGroupPorts } from './membership/chosen-group.js'
 import type { Membership } from './membership/membership.js'
 import type { EditPolicy } from './leader/leader-edits.js'
-import type { ClusterHost } from './cluster.js'
 import type { GroupHost } from './open-group.js'
 import type { RequestHost } from '../requests/member/command-handlers.js'
 import type { LeaveOptions } from '../requests/member/leaving.js'
-import type { RequestOptions } from '../requests/protocol/leader-call.js'
+import type { ProcedureOptions } from '../requests/member/procedures.js'
 import type { ClusterEvents, ClusterState } from '../api/api.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { GuestClient, NodeContext } from './context/node-context.js'
@@ -67,7 +67,7 @@ import type { GroupHandle } from '../engine/index.js'
 import type { MemberId } from '../raft/types.js'
 import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../storage/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
-import type { PeerId } from '@libp2p/interface'
+import type { ClusterHost } from './cluster-host.js'
 
 const CLOSE_TIMEOUT_MS = 5_000
 /** Longest wait for a read of this member's own state, in ms, while it imports the state of another group. */
@@ -179,7 +179,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       openGroup: () => this.openGroup,
       checkDestroy: async ({ signal }) => {
         const consistency = access.waitsFor === undefined ? 'linearizable' : 'stale'
-        if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal, consistency })
+        if (options.machine === undefined) await node.pools.beforeDestroy(this.cluster, { signal, consistency })
       },
       resuming: () => this.kv.resuming,
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
@@ -241,10 +241,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   get movesVote (): boolean { return this.group !== undefined && mayMoveVote(this, this.group) }
   get #upkeep (): Share { return this.node.scheduler.upkeep(this.namespace) }
 
-  noteUse (): void {
-    this.node.active.noteUse(this.namespace, this.kv)
-    this.node.scheduler.steady.note(this.namespace, this.kv.hasLeases)
-  }
+  noteUse (): void { this.node.active.noteUse(this.namespace, this.kv) }
 
   /** Resolves when the next step of opening or closing may run. */
   #nextStep (): Promise<void> | undefined {
@@ -460,7 +457,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // A member that has missed the deletion may still offer its group.
     if (await this.node.deletions?.has(outcome.clusterId) === true) throw deletedError(this.namespace)
     const { incarnation } = outcome
-    await this.node.forming.convoy.join()
+    await this.node.forming.batcher.join()
     await storage.create({ clusterId: outcome.clusterId, incarnation }, outcome.kind === 'founded' ? outcome.genesis : undefined)
     await this.#nextStep()
     // Everything else uses the array of the storage, too. Another copy would take 200 bytes.
@@ -542,6 +539,12 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
    * @throws MembershipError or NoLeaderError: nothing has changed, and this node is still a member
    */
   async leave (options: LeaveOptions): Promise<void> {
+    // Its signal may abort at any time, and it would then leave without having asked the group.
+    if (options.force && options.signal !== undefined) await this.#leaveOnce(options)
+    else await inTurn(this.node, options, async limits => { await this.#leaveOnce(limits) })
+  }
+
+  async #leaveOnce (options: LeaveOptions): Promise<void> {
     const { clock, deadlines } = this.node
     const endsAt = clock.now() + options.timeoutMs
     const limits = (): LeaveOptions => ({ ...options, timeoutMs: Math.max(1, Math.ceil(endsAt - clock.now())) })
@@ -661,12 +664,22 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     else this.#onDamage(damage)
   }
 
-  /** Deletes the namespace. Resolves once this member is closed, and has the marker in the place of its data. */
-  async destroy (options: RequestOptions): Promise<void> {
-    const request = async (timeoutMs: number): Promise<void> => { await this.admin.destroy({ ...options, timeoutMs }) }
-    await untilDeleted(request, this.node.clock, options.timeoutMs)
-    this.onDeleted()
-    await this.close()
+  /**
+   * Deletes the namespace. For the program, it resolves once this member is closed, and has the marker in the place of its data. A peer
+   * gets its response with the commit, and repeats the request by itself.
+   */
+  async destroy (options: ProcedureOptions): Promise<void> {
+    await inTurn(this.node, options, async limits => {
+      if (limits.origin !== undefined) return await this.admin.destroy(limits)
+      const request = async (timeoutMs: number): Promise<void> => { await this.admin.destroy({ ...limits, timeoutMs }) }
+      await untilDeleted(request, this.node.clock, limits.timeoutMs)
+      this.onDeleted()
+      await this.close()
+    })
+  }
+
+  async transfer (to: string | undefined, options: ProcedureOptions): Promise<void> {
+    await inTurn(this.node, options, async limits => { await this.admin.transfer(to, limits) })
   }
 
   /** The deletion of the group is committed. Members that do not know that yet learn it from this node's marker, so the log may go. */

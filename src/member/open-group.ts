@@ -1,6 +1,7 @@
+import { commandSetOf, LEAST_COMMAND_SET } from '../base/command-set.js'
 import { logInfo } from '../base/log.js'
 import { OUTAGE_NOTICE_MS, Stalls } from '../base/outage-notice.js'
-import { KvMachine, MachineAdapter } from '../machine/index.js'
+import { KvMachine, quotaBudget } from '../kv/index.js'
 import { isUpkeep } from '../kv/definitions/kv-command.js'
 import { closesLog, isDeleted } from '../access/policy.js'
 import { isMember, peerPart, viewMembers } from '../requests/protocol/group-view.js'
@@ -15,19 +16,21 @@ import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
 import { VoterReadiness } from './voter-readiness.js'
 import { checkBuiltIn, checkStoredKind, recordBuiltIn } from './machine-kind.js'
+import { oldSetText } from '../requests/member/old-members.js'
 import { checkProgram } from '../requests/member/machine-version.js'
 import { Membership } from './membership/membership.js'
-import { retentionFor } from '../node/member/quota-retention.js'
+import { LeaderQueue } from '../requests/member/leader-queue.js'
 import { MovableRequests } from '../requests/member/movable-requests.js'
 import { RecentWrites } from '../requests/member/recent-writes.js'
-import { Throttle } from '../node/member/requests/throttle.js'
-import { SharedReads } from '../node/member/requests/shared-reads.js'
-import { SharedEntries } from '../node/member/requests/shared-writes.js'
 import { scheduleBackups } from '../backup/member/scheduled-backups.js'
-import { readStoredClock, writeStoredClock } from '../node/member/stored-clock.js'
+import { defaultGroupLimits } from '../engine/index.js'
+import { equalBytes } from '../base/bytes.js'
+import { Reader, Writer } from '../base/codec.js'
+import { decodeStored } from '../storage/index.js'
+import { MachineAdapter } from '../machine/machine-adapter.js'
 import type { ClusterEvents } from '../api/api.js'
 import type { CatchUpProgress } from '../base/catch-up-progress.js'
-import type { Engine, GroupHandle, LeaderChange } from '../engine/index.js'
+import type { Engine, GroupHandle, LeaderChange, Retention } from '../engine/index.js'
 import type { ClockOrigin } from '../kv/leader/downtime.js'
 import type { MachineCalls } from '../machine/machine-calls.js'
 import type { Entry, MemberId } from '../raft/types.js'
@@ -39,7 +42,8 @@ import type { MachineKindGuard } from './machine-kind.js'
 import type { MemberState } from './context/member-state.js'
 import type { MembershipHost } from './membership/membership.js'
 import type { MemberParts } from '../requests/member/member-parts.js'
-import type { RoundPacerInit } from '../node/member/requests/round-pacer.js'
+import type { ResolvedJoinOptions } from '../api/options.js'
+import type { QuotaRecord } from '../kv/commands/kv-types.js'
 
 /** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
 const HURRY_TIMEOUTS = 5
@@ -69,6 +73,45 @@ export interface GroupHost extends MemberParts, MembershipHost {
   emit: <T>(type: keyof ClusterEvents, detail: T) => void
 }
 
+/** The log gets a checkpoint when it has grown by this many budgets, which is the ratio of the usual limits. */
+const LOG_BUDGETS = 4
+/** The log keeps more than the history, whose values would otherwise be copied out of it at each checkpoint. */
+const TRAILING_BUDGETS = 3
+/** With one, the snapshot of a backup would replace the one that a member is still receiving. */
+const KEPT_SNAPSHOTS = 2
+
+const NAME = 'clock-origin'
+
+/** A recovered group has another cluster id, and so counts no downtime. */
+async function readStoredClock (
+  storage: Pick<GroupStorage, 'getStable' | 'identity' | 'namespace'>
+): Promise<ClockOrigin | undefined> {
+  const stored = await storage.getStable(NAME)
+  return stored && decodeStored(storage.namespace, 'its note of the clock', () => {
+    const body = new Reader(stored)
+    return equalBytes(body.bytes(), storage.identity?.clusterId as Uint8Array) ? { term: body.u64(), date: body.u64() } : undefined
+  })
+}
+
+/** A lost note only makes delays and ttls end later. */
+function writeStoredClock (ops: StoreOp[], storage: Pick<GroupStorage, 'identity' | 'putStable'>, origin: ClockOrigin): void {
+  storage.putStable(ops, NAME, new Writer().bytes(storage.identity?.clusterId as Uint8Array).u64(origin.term).u64(origin.date).finish())
+}
+
+/** Returns the limits of log and snapshots that follow from a quota, except those that the program has set. */
+function retentionFor (
+  quota: QuotaRecord | undefined, { fixedLimits }: Pick<ResolvedJoinOptions, 'fixedLimits'>
+): Partial<Retention> | undefined {
+  const budget = quotaBudget(quota)
+  if (budget === undefined) return undefined
+  const maxTrailingBytes = Math.min(TRAILING_BUDGETS * budget, defaultGroupLimits.maxTrailingBytes)
+  return {
+    maxLogBytes: LOG_BUDGETS * budget,
+    ...fixedLimits?.trailing === true ? {} : { maxTrailingBytes },
+    ...fixedLimits?.retain === true ? {} : { retain: KEPT_SNAPSHOTS }
+  }
+}
+
 /**
  * The Raft group of one membership, and everything that lives only as long as it does. A node that is removed or repaired closes this
  * object, and opens another one. Most parts are made on first use, because a node may have thousands of idle groups. Each part that runs
@@ -87,9 +130,7 @@ export class OpenGroup {
   #progressWatch: ProgressWatch | undefined
   /** Exists if the program has a state machine of its own. */
   #hangWatch: HangWatch | undefined
-  #throttle: Throttle | undefined
-  #entries: SharedEntries | undefined
-  #reads: SharedReads | undefined
+  #queue: LeaderQueue | undefined
   #movable: MovableRequests | undefined
   /** Whether the log was closed at the last change of leader or configuration. */
   #wasLogClosed = false
@@ -152,6 +193,7 @@ export class OpenGroup {
         namespace, storage, machine, timings, snapshots, leaseReads,
         peerId: node.self.toString(),
         closes: closesLog,
+        leastCommandSet: LEAST_COMMAND_SET,
         checkConfiguration: configuration => {
           if (host.machineKind === undefined) checkBuiltIn(namespace, configuration)
           else host.machineKind.check(configuration)
@@ -176,7 +218,7 @@ export class OpenGroup {
           if (open !== undefined) open.#noteWork(entries, liveTerm)
         },
         retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, options) : undefined,
-        limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
+        limits: { maxAppendBytes: limits.append }
       }), machine, storage, uptime, writes, notes)
     } finally {
       if (open === undefined) node.keyRings?.close(clusterId)
@@ -243,7 +285,17 @@ export class OpenGroup {
   /** See {@link HangWatch.hang}. */
   get hang (): string | undefined { return this.#hangWatch?.hang }
 
-  get whyBehind (): string | undefined { return this.#stops.hasEnded ? undefined : this.hang ?? this.#readiness?.whyBehind() }
+  get whyBehind (): string | undefined {
+    return this.#stops.hasEnded ? undefined : this.hang ?? this.#readiness?.whyBehind() ?? this.#whyOldSet()
+  }
+
+  /** A leader of 0.7.0 keeps an old command set while a member is silent, and refuses many calls of this member then. */
+  #whyOldSet (): string | undefined {
+    if (this.membership.commandSets?.isComplete !== false || this.host.member.leader === undefined) return undefined
+    const { configuration, id } = this.group.status()
+    const commandSet = commandSetOf(configuration)
+    return commandSet < LEAST_COMMAND_SET && isMember(configuration, id) ? oldSetText(this.host, commandSet) : undefined
+  }
 
   /** See `MemberInternals.isChangingLeader`. */
   get isChangingLeader (): boolean { return this.host.node.clock.now() < (this.#changeEndsAt ?? -Infinity) }
@@ -255,23 +307,16 @@ export class OpenGroup {
     return this.#progressWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
   }
 
-  get throttle (): Throttle {
-    const { member, node: { clock }, options: { limits, machine }, writes: { counters } } = this.host
-    return this.#throttle ??= new Throttle(this.group, {
-      clock, counters, kv: machine === undefined, maxBytes: limits.uncommitted, isLeading: () => member.leading && this.#isCurrent
-    })
-  }
-
-  get entries (): SharedEntries {
-    const { member: { namespace }, options: { limits }, kv } = this.host
-    return this.#entries ??= new SharedEntries(this.group, {
-      namespace, ...this.#pace, maxBytes: limits.uncommitted, stamp: write => kv.stamp(write), consumers: () => kv.consumers
+  get queue (): LeaderQueue {
+    const { member, kv, node: { clock }, options: { limits, machine }, writes: { counters } } = this.host
+    return this.#queue ??= new LeaderQueue(this.group, {
+      clock, counters, maxBytes: limits.uncommitted,
+      kv: machine === undefined ? kv : undefined,
+      isLeading: () => member.leading && this.#isCurrent
     })
   }
 
   get movable (): MovableRequests { return this.#movable ??= this.#stops.of(new MovableRequests(this.host)) }
-  get reads (): SharedReads { return this.#reads ??= new SharedReads(this.group, this.#pace) }
-  get #pace (): RoundPacerInit { return { clock: this.host.node.clock, nextTurn: (this.host.node.engine as Engine).nextTurn } }
 
   /** Returns undefined once the work has stopped. */
   openBackups (): BackupSchedule | undefined {

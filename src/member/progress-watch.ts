@@ -75,7 +75,7 @@ export class ProgressWatch {
     const { state, catchUp } = progress.find(({ peer }) => peer === peerPart(self)) ?? {}
     this.#commit = Number(commitIndex)
     const needsSnapshot = state === 'snapshot' || catchUp !== undefined
-    // A build also replaces a transfer that an earlier leader has left incomplete. Older versions report only the state.
+    // A build also replaces a transfer that an earlier leader has left incomplete.
     if (catchUp?.phase === 'building' && at.snapshot?.phase !== 'reading') {
       this.#awaited = { at, progress: { phase: 'building', done: Number(catchUp.done) } }
     } else this.#awaited = needsSnapshot && at.snapshot === undefined ? { at, progress: { phase: 'waiting', done: 0 } } : undefined

@@ -52,7 +52,7 @@ export function limitConnections (
       const id = peer.toString()
       if (!isMember(id)) {
         if (limit !== undefined && connectionManager.getConnections().length >= limit) {
-          return refuse(id, `at the limit of ${limit}: raise limits.connections`)
+          return refuse(id, `at the limit of ${limit}: raise limits.connections (--max-connections)`)
         }
         if (sockets.isInHandshake(socket) && budget.busy >= budget.mostForClients) return refuse(id, noDescriptors)
       }

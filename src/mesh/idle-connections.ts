@@ -1,12 +1,13 @@
 import { byteStream } from '@libp2p/utils'
-import { raceSignal } from 'race-signal'
 import { backoffMs } from '../base/async/backoff.js'
-import { limited, pause, untilSettled } from '../base/async/signals.js'
+import { limited, pause } from '../base/async/signals.js'
 import { asError, ClosedError } from '../errors.js'
+import { bytesReceived } from './libp2p/bytes-received.js'
 import { COMMAND_PROTOCOL, unhandle } from '../wire/index.js'
-import { recordOf } from '../net/peers/connection-record.js'
+import { PATIENCE } from './peers/connection-monitor.js'
+import { recordOf } from './peers/connection-record.js'
 import { servesProgram } from './peers/program-streams.js'
-import type { ConnectionRecord } from '../net/peers/connection-record.js'
+import type { ConnectionMonitor } from './peers/connection-monitor.js'
 import type { RaftComponents } from './peers/raft-components.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Connection, Logger, PeerId, Stream } from '@libp2p/interface'
@@ -26,14 +27,6 @@ const ASK_AGAIN = { minMs: 30_000, maxMs: 10 * 60_000 }
 const ANSWER_MS = 5_000
 /** Time between two checks whether new streams have agreed on their protocols, in ms. */
 const NEGOTIATION_MS = 50
-/** Time without received data after which a connection is probed, in ms. libp2p pings every 10 s. */
-const PROBE_MS = 1.5 * LOOK_MS
-/** Time without a response to that probe after which the connection is closed, in ms. */
-const SILENT_MS = 6.5 * LOOK_MS
-/** Time without received data after which a connection must answer a probe before it gets a request, in ms: three looks and a bit. */
-const DOUBTED_MS = 35_000
-/** Time for that probe, in ms. */
-const CHECK_MS = 2_000
 
 export interface IdleConnectionsInit {
   readonly components: Pick<RaftComponents, 'connectionManager' | 'registrar'>
@@ -43,6 +36,7 @@ export interface IdleConnectionsInit {
   readonly requestsTo: (peer: string) => number
   /** Returns the number of namespaces on this node. */
   readonly namespaces: () => number
+  readonly monitor: ConnectionMonitor
   readonly clock: Clock
   readonly log: Logger
 }
@@ -50,10 +44,6 @@ export interface IdleConnectionsInit {
 interface Use {
   usedAt: number
   requests: number
-  /** Time of day at which requests have last waited for a probe. */
-  checkedAt: number
-  /** The probe that requests wait for. */
-  check?: Promise<void> | undefined
   refusals: number
   askAt: number
   /** The time until which a close of the connection is expected. */
@@ -65,9 +55,6 @@ interface Use {
 /**
  * Closes the connections that this node has opened for a query, once neither end needs them. Otherwise each node would end up connected to
  * all others. Both ends share a connection, so the other one is asked first. A peer that does not know the question keeps it.
- *
- * It also ends connections on which nothing arrives any more. TCP would keep them for a quarter of an hour, and each founding would wait
- * for their peers.
  */
 export class IdleConnections {
   readonly #uses = new WeakMap<Connection, Use>()
@@ -110,32 +97,21 @@ export class IdleConnections {
    * was frozen or idle, and a write that is sent into them has an unknown outcome. Returns undefined if there is nothing to wait for.
    */
   checkSilent (peer: PeerId): Promise<unknown> | undefined {
-    const { clock, components: { connectionManager } } = this.init
-    let checks: Array<Promise<void>> | undefined
+    const { clock, monitor, components: { connectionManager } } = this.init
+    let checks: Array<Promise<boolean>> | undefined
     for (const connection of connectionManager.getConnections(peer)) {
-      const use = this.#useOf(connection)
-      const { heardAfter, hasSocket } = recordOf(connection, clock)
-      if (clock.wall() - Math.max(heardAfter, use.checkedAt) < DOUBTED_MS || !hasSocket) continue
-      use.check ??= this.#check(connection, use).finally(() => { use.check = undefined })
-      checks = [...checks ?? [], use.check]
+      if (clock.wall() - recordOf(connection, clock).heardAfter < PATIENCE.request.quietMs) continue
+      // The program's own streams must survive a peer that is only slow.
+      if (bytesReceived(connection) === undefined || servesProgram(connection, clock)) continue
+      checks = [...checks ?? [], monitor.check([connection], { kind: 'request' })]
     }
     return checks && Promise.all(checks)
-  }
-
-  async #check (connection: Connection, use: Use): Promise<void> {
-    const { clock } = this.init
-    let hasAnswered = false
-    const probing = recordOf(connection, clock).probe().then(result => { hasAnswered = result })
-    await untilSettled(clock, CHECK_MS, raceSignal(probing, this.#stopping.signal))
-    // The program's own streams must survive a peer that is only slow.
-    if (hasAnswered || servesProgram(connection, clock)) use.checkedAt = clock.wall()
-    else connection.abort(new Error('the connection has gone silent'))
   }
 
   #useOf (connection: Connection): Use {
     let use = this.#uses.get(connection)
     if (use !== undefined) return use
-    use = { usedAt: this.init.clock.now(), requests: 0, checkedAt: 0, refusals: 0, askAt: 0, releasedUntil: 0, isKept: false }
+    use = { usedAt: this.init.clock.now(), requests: 0, refusals: 0, askAt: 0, releasedUntil: 0, isKept: false }
     this.#uses.set(connection, use)
     return use
   }
@@ -149,24 +125,19 @@ export class IdleConnections {
 
   #look (connection: Connection): void {
     const use = this.#useOf(connection)
-    const record = recordOf(connection, this.init.clock).update(LOOK_MS)
+    const { clock, monitor } = this.init
+    const isQuiet = monitor.isQuiet(connection, 'idle', LOOK_MS)
     if (connection.status !== 'open' || use.isKept) return
-    this.#watchSilence(record)
+    // Links and the program's streams have their own limits.
+    const holds = (): boolean => !use.isKept && !hasOwnStream(connection) && !servesProgram(connection, clock)
+    if (isQuiet) void monitor.check([connection], { kind: 'idle', holds })
     this.#noteUse(connection, use)
-    if (connection.direction !== 'outbound' || this.init.clock.now() < use.askAt || !this.#isIdle(connection)) return
-    use.askAt = this.init.clock.now() + backoffMs(use.refusals++, ASK_AGAIN)
+    if (connection.direction !== 'outbound' || clock.now() < use.askAt || !this.#isIdle(connection)) return
+    use.askAt = clock.now() + backoffMs(use.refusals++, ASK_AGAIN)
     this.#release(connection, use).catch((error: unknown) => {
       if (asError(error).name === 'UnsupportedProtocolError') use.askAt = Infinity
       else this.init.log('could not close the idle connection to %p: %s', connection.remotePeer, asError(error).message)
     })
-  }
-
-  /** Links and the program's streams have their own limits. */
-  #watchSilence (record: ConnectionRecord): void {
-    const { connection, quietMs, unansweredMs } = record
-    if (quietMs < PROBE_MS || hasOwnStream(connection)) return
-    if (unansweredMs < SILENT_MS || servesProgram(connection, this.init.clock)) void record.probe()
-    else connection.abort(new Error('the connection has gone silent'))
   }
 
   #noteUse (connection: Connection, use: Use): void {

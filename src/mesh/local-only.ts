@@ -26,7 +26,7 @@ export function furtherReach ({ listen = [], announce = [], bootstrap = [], mdns
 export function checkLocalOnly (name: string, reach: string | undefined, option: 'admission' | 'directory.admission' = 'admission'): void {
   if (reach === undefined) return
   throw new MissingKeyError(`${name} has no key, so it serves only this machine, but this node ${reach}. ` +
-    'Give all its members and clients an encryptionKey ("raftmesh keygen" makes one), ' +
-    `or set ${option}: 'open', which lets everybody who can connect read and write it. ` +
-    `A group that runs without a key needs ${option}: 'open' for a rolling upgrade, because a key can only be added on all nodes together`)
+    'Give all its members and clients an encryptionKey (--key-file; "raftmesh keygen" makes one), ' +
+    `or set ${option}: 'open' (--admission open), which lets everybody who can connect read and write it. ` +
+    'A group that runs without a key needs that admission for a rolling upgrade, because a key can only be added on all nodes together')
 }

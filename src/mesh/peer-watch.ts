@@ -1,4 +1,5 @@
 import { SEGMENT_BYTES } from './libp2p/signs-of-life.js'
+import { Silence } from './peers/connection-record.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { PeerWatching } from '../requests/protocol/requests.js'
 import type { PeerId } from '@libp2p/interface'
@@ -28,8 +29,7 @@ interface Wait { look: (() => void) | undefined }
 interface Watched {
   readonly peer: PeerId
   readonly waits: Set<Wait>
-  received: number
-  quietMs: number
+  readonly silence: Silence
   probeAfterMs: number
   unusedMs: number
   /** Time since the last look that has found a part of a long message. */
@@ -51,7 +51,7 @@ export class PeerWatch implements PeerWatching {
     const watched = this.#watched.get(peer.toString())
     if (watched === undefined) return false
     watched.unusedMs = 0
-    return watched.quietMs >= PROBE.firstMs + Math.max(ANSWER.leastMs, electionMs * ANSWER.part)
+    return watched.silence.quietMs >= PROBE.firstMs + Math.max(ANSWER.leastMs, electionMs * ANSWER.part)
   }
 
   /** Returns whether a watched peer is sending more than a few short messages. A response may be among that data, or wait behind it. */
@@ -79,7 +79,7 @@ export class PeerWatch implements PeerWatching {
   }
 
   probeSoon (peer: PeerId): void {
-    if (!this.#watched.has(peer.toString())) this.#watch(peer).quietMs = PROBE.firstMs - LOOK_MS
+    if (!this.#watched.has(peer.toString())) this.#watch(peer).silence.quietMs = PROBE.firstMs - LOOK_MS
   }
 
   stop (): void {
@@ -90,8 +90,8 @@ export class PeerWatch implements PeerWatching {
   #watch (peer: PeerId): Watched {
     let watched = this.#watched.get(peer.toString())
     if (watched === undefined) {
-      const received = this.init.received(peer)
-      watched = { peer, waits: new Set(), received, quietMs: 0, probeAfterMs: PROBE.firstMs, unusedMs: 0, downloadAgoMs: Infinity }
+      const silence = new Silence(() => this.init.received(peer))
+      watched = { peer, waits: new Set(), silence, probeAfterMs: PROBE.firstMs, unusedMs: 0, downloadAgoMs: Infinity }
       this.#watched.set(peer.toString(), watched)
       this.#lookLater()
     }
@@ -109,19 +109,16 @@ export class PeerWatch implements PeerWatching {
   }
 
   #look (watched: Watched): void {
-    const { peer, waits } = watched
-    const received = this.init.received(peer)
-    // The number falls when a connection closes.
-    const isHeard = received > watched.received
-    watched.downloadAgoMs = received - watched.received >= SEGMENT_BYTES ? 0 : watched.downloadAgoMs + LOOK_MS
-    watched.received = received
-    watched.quietMs = isHeard ? 0 : watched.quietMs + LOOK_MS
+    const { peer, waits, silence } = watched
+    const bytes = silence.look(LOOK_MS)
+    const isHeard = bytes > 0
+    watched.downloadAgoMs = bytes >= SEGMENT_BYTES ? 0 : watched.downloadAgoMs + LOOK_MS
     watched.unusedMs += LOOK_MS
     this.init.onLook?.(peer, LOOK_MS)
     if (waits.size === 0 && (isHeard || watched.unusedMs > UNUSED_MS)) this.#watched.delete(peer.toString())
     else if (isHeard) watched.probeAfterMs = PROBE.firstMs
-    else if (watched.quietMs >= watched.probeAfterMs) {
-      watched.probeAfterMs += Math.min(watched.quietMs, PROBE.maxMs)
+    else if (silence.quietMs >= watched.probeAfterMs) {
+      watched.probeAfterMs += Math.min(silence.quietMs, PROBE.maxMs)
       this.init.probe(peer)
     }
   }

@@ -1,11 +1,10 @@
 import { PeriodicSweep } from '../scheduling/periodic-sweep.js'
-import { Staggerer } from '../scheduling/pacer.js'
+import { Pacer } from '../scheduling/pacer.js'
 import { TaskLimit } from '../scheduling/task-limit.js'
 import { Scheduler } from '../scheduling/scheduler.js'
-import { Turns } from '../base/async/turns.js'
 import { Engine } from '../engine/index.js'
 import { FormingSlots, Rendezvous } from '../formation/index.js'
-import { KvBudgets } from '../machine/index.js'
+import { KvBudgets } from '../kv/index.js'
 import { Deletions, UNLIMITED_ROOM } from '../storage/index.js'
 import { BackupTargets } from '../backup/schedule/backup-targets.js'
 import { NodeHealth } from '../health/node-health.js'
@@ -37,6 +36,7 @@ import type { Routing } from '../formation/index.js'
 import type { NodeRoom, OrderedStore } from '../storage/index.js'
 import type { BackupTargetsInit } from '../backup/schedule/backup-targets.js'
 import type { NodeHealthInit } from '../health/node-health.js'
+import type { NodePools } from './pools/node-pools.js'
 import type { NodeContext } from '../member/context/node-context.js'
 import type { NodeNamesInit } from '../mesh/peers/node-names.js'
 import type { WriteMemoryLimits } from '../requests/protocol/write-memory.js'
@@ -95,11 +95,12 @@ export interface NodeStorage extends Pick<BackupTargetsInit, 'openTarget'> {
 
 /** The members of the context that the owner of a node provides as they are. */
 type Given = Pick<NodeContext,
-  'components' | 'logger' | 'clock' | 'random' | 'newId' | 'deadlines' | 'commandSet' | 'entryPoints' | 'isUnknown' | 'work' | 'pools' |
+  'components' | 'logger' | 'clock' | 'random' | 'newId' | 'deadlines' | 'commandSet' | 'entryPoints' | 'isUnknown' | 'work' |
   'isOperator' | 'objectionsToStop' | 'makeGuest' | 'bootstrap' | 'checkTwins'>
 
 export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'>, Pick<NodeHealthInit, 'probes'> {
   readonly network: NodeNetwork
+  readonly pools: NodePools
   /** Undefined for a node that hosts no groups. */
   readonly storage: NodeStorage | undefined
   readonly limits: NodeLimits
@@ -148,6 +149,7 @@ export class AssembledNode {
     const silences = stops.of(new Silences({ components, entryPoints: init.entryPoints, dialer, port, clock, log }))
     const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, scheduler, deadlines, random, log }))
     const active = stops.of(new ActiveNamespaces({ store, clock, share: scheduler.upkeep('active'), log }))
+    scheduler.weightOf = namespace => active.weightOf(namespace)
     const openings = new Openings({ least: Math.min(LEAST_OPENINGS, inner.openings), most: inner.openings }, scheduler, active, clock)
     const outages = new OutageNotice(clock, message => { warn(message, 'outage') })
     this.#rendezvous = rendezvous
@@ -169,8 +171,8 @@ export class AssembledNode {
       backupReceivers: new Map(),
       forming: new FormingSlots(clock, rendezvous, scheduler),
       inquiries: new TaskLimit(inner.inquiries),
-      joinings: new Turns(clock, JOININGS, JOINING_MS),
-      procedures: new Turns(clock, PROCEDURES, PROCEDURE_MS, 'both ends'),
+      joinings: new TaskLimit(JOININGS, { longestTurn: { clock, ms: JOINING_MS } }),
+      procedures: new TaskLimit(PROCEDURES, { fromBothEnds: true, longestTurn: { clock, ms: PROCEDURE_MS } }),
       pauses: stops.of(store && new ProcessPauses(clock)),
       reseals: new TaskLimit(RESEALS),
       stopWindow: new StopWindow(clock),
@@ -181,7 +183,7 @@ export class AssembledNode {
       sharedWaits: new PollLimit(WAITS_PER_POLL * limits.watches, SHARED_WAITS),
       idleConsumers: new PollLimit(limits.watches),
       scans: new PollLimit(limits.scans, SCANS),
-      policyStaggerer: new Staggerer(clock, inner.policySpacingMs)
+      policyPacer: new Pacer(clock, inner.policySpacingMs)
     }
   }
 

@@ -10,17 +10,16 @@ import { PeerDialer } from '../mesh/peers/peer-dialer.js'
 import { bytesReceived } from '../mesh/libp2p/bytes-received.js'
 import { findKads } from '../mesh/libp2p/kad.js'
 import { guardAverages } from '../mesh/libp2p/moving-average.js'
-import { sendSignsOfLife } from '../mesh/libp2p/signs-of-life.js'
+import { libp2pPatches } from '../mesh/libp2p/patches.js'
 import { MeshArrival } from '../mesh/dht/mesh-arrival.js'
 import { DhtPeers } from '../mesh/dht/dht-peers.js'
 import { isPublicDht, meshDht } from '../mesh/dht/dht-protocol.js'
 import { DhtRouting } from '../mesh/dht/dht-routing.js'
-import { IdleConnections } from '../mesh/idle-connections.js'
+import { IdleConnections, RELEASE_PROTOCOL } from '../mesh/idle-connections.js'
 import { CommandStreams } from '../mesh/command-port.js'
-import { redialsOf } from '../net/libp2p-redials.js'
+import { ConnectionMonitor } from '../mesh/peers/connection-monitor.js'
+import { Redials } from '../mesh/redials.js'
 import { isRemote } from '../mesh/libp2p/this-machine.js'
-import type { ConnectionRecord } from '../net/peers/connection-record.js'
-import type { Redials } from '../net/redials.js'
 import type { NodeNetwork } from './assemble-node.js'
 import type { Stops } from '../base/async/stops.js'
 import type { OwnDht } from '../mesh/dht/own-dht.js'
@@ -31,11 +30,11 @@ import type { GroupKeyRings, NamespaceKeys, Request, Response } from '../wire/in
 import type { RequestSender } from '../requests/member/command-handlers.js'
 import type { NodeContext } from '../member/context/node-context.js'
 import type { DialComponents, DialFailure } from '../mesh/peers/peer-dialer.js'
-import type { Connection } from '@libp2p/interface'
+import type { Connection, PeerId } from '@libp2p/interface'
 
 export interface Libp2pNetworkInit extends
   Pick<NodeContext, 'components' | 'clock' | 'random' | 'deadlines' | 'scheduler' | 'warn'>,
-  Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints'>,
+  Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints' | 'patchLibp2p'>,
   Pick<IdleConnectionsInit, 'isNeeded' | 'namespaces'> {
   /** Undefined on a libp2p node of the program's own, whose connections raftmesh never closes. */
   readonly ownDht: OwnDht | undefined
@@ -69,7 +68,7 @@ export class Libp2pNetwork implements NodeNetwork {
   readonly #dhtPeers: DhtPeers | undefined
   readonly #arrival: MeshArrival | undefined
   readonly #connections: CommandConnections
-  readonly #redials: Redials<ConnectionRecord>
+  readonly #stopping = new AbortController()
 
   constructor (private readonly init: Libp2pNetworkInit) {
     const { components, clock, random, deadlines, scheduler, limits, keys, serve, namespaces } = init
@@ -80,8 +79,13 @@ export class Libp2pNetwork implements NodeNetwork {
     const partial = this.partial = new PartialFrames(limits.partialBytes)
     const dialling = { events, logger, peerStore, registrar, peerId, connectionManager: dialer }
     const dialTimeoutMs = dialer.settings.dialMs
+    const monitor = new ConnectionMonitor({ clock, log, signal: this.#stopping.signal })
+    const dial = async (peer: PeerId, signal: AbortSignal): Promise<Connection> => await dialer.openAnother(peer, { signal })
     const links = this.links = new LinkManager(dialling, {
       clock, scheduler, random, partial, dialTimeoutMs,
+      checkSilent: async (used, holds, redials) => await monitor.check(used, {
+        kind: 'link', holds, dial: redials ? async signal => await dial(used[0].remotePeer, signal) : undefined
+      }),
       maxFrameBytes: limits.frameBytes,
       maxControlQueueBytes: limits.controlQueueBytes,
       maxLogQueueBytes: limits.logQueueBytes,
@@ -92,7 +96,11 @@ export class Libp2pNetwork implements NodeNetwork {
     }
     const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs, isLocalOnly: keys.isLocalOnly })
     const self = { peer: peerId.toString() }
-    const redials = this.#redials = redialsOf({ dialer, connectionManager: components.connectionManager, streams: connections, clock, log })
+    const redials = new Redials({
+      monitor, dial,
+      connections: peer => components.connectionManager.getConnections(peer),
+      hasStream: peer => connections.opened(peer) !== undefined
+    })
     const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, {
       checkSilent: peer => this.idle?.checkSilent(peer),
       received: peer => dialer.getConnections(peer).reduce((sum, connection) => sum + (bytesReceived(connection) ?? 0), 0),
@@ -106,9 +114,11 @@ export class Libp2pNetwork implements NodeNetwork {
     })
     const leave = (relayed: Connection): void => { for (const user of [connections, links]) user.leave(relayed) }
     this.directPaths = new DirectPaths({ components, dialer, clock, random, log, leave })
-    this.server = new CommandServer(components, serve, { ...requests, partial, keys, maxStreams: limits.streams })
+    this.server = new CommandServer(components, serve, {
+      ...requests, partial, keys, maxStreams: limits.streams, onRaftmesh: this.#sendSigns
+    })
     this.advertised = new AdvertisedNamespaces(init.advertise, [this.server, links])
-    const idle = this.idle = init.ownDht && this.#makeIdleConnections()
+    const idle = this.idle = init.ownDht && this.#makeIdleConnections(monitor)
     const kad = meshDht(findKads(components))
     if (kad !== undefined) guardAverages(kad)
     const isReleased = (connection: Connection): boolean => idle?.isReleased(connection) === true
@@ -125,7 +135,10 @@ export class Libp2pNetwork implements NodeNetwork {
     const { idle, init: { ownDht } } = this
     const [peers, arrival] = [this.#dhtPeers, this.#arrival]
     stops.add(watchProgramStreams(this.init.components.registrar, this.init.clock))
-    stops.add(sendSignsOfLife(this.init.components, this.init.clock))
+    this.init.components.events.addEventListener('peer:identify', ({ detail: { protocols, connection } }) => {
+      // The two ends of a connection to a relay may exchange no commands.
+      if (protocols.includes(COMMAND_PROTOCOL) || protocols.includes(RELEASE_PROTOCOL)) this.#sendSigns(connection)
+    }, { signal: this.#stopping.signal })
     for (const part of [this.addresses, this.directPaths, this.introductions, this.routing, peers]) stops.of(part)?.start()
     await stops.of(idle)?.start()
     if (ownDht === undefined || idle === undefined || peers === undefined || arrival === undefined) return
@@ -134,10 +147,14 @@ export class Libp2pNetwork implements NodeNetwork {
     stops.of(arrival).start()
   }
 
-  #makeIdleConnections (): IdleConnections {
+  readonly #sendSigns = (connection: Connection): void => {
+    libp2pPatches(this.init.patchLibp2p).sendSignsOfLife(connection, this.init.clock)
+  }
+
+  #makeIdleConnections (monitor: ConnectionMonitor): IdleConnections {
     const { components, clock, isNeeded, namespaces } = this.init
     return new IdleConnections({
-      components, clock, namespaces, log: components.logger.forComponent('raft:connections'),
+      components, monitor, clock, namespaces, log: components.logger.forComponent('raft:connections'),
       isNeeded: id => {
         const peer = id.toString()
         return this.links.isMember(peer) || this.#dhtPeers?.needs(id) === true || this.ownRelays().includes(peer) || isNeeded(id)
@@ -179,7 +196,7 @@ export class Libp2pNetwork implements NodeNetwork {
 
   async closeRequests (): Promise<void> {
     this.port.watch.stop()
-    this.#redials.stop()
+    this.#stopping.abort()
     await this.server.close()
     await this.#connections.close()
   }

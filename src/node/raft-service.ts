@@ -17,15 +17,13 @@ import { RestingFinder } from '../requests/client/resting-finder.js'
 import { ClientFinder } from '../requests/client/client-finder.js'
 import { awaitReturningPeers } from '../mesh/bootstrap/returning-peers.js'
 import { serve, serveWithoutDisk } from '../requests/member/command-handlers.js'
-import { leaveInTurn } from '../requests/member/leaving.js'
 import { passingPool, PoolPassage } from './pools/pool-passage.js'
 import { AssembledNode } from './assemble-node.js'
 import { Libp2pNetwork } from './libp2p-network.js'
 import { Stops } from '../base/async/stops.js'
-import { processProbes } from '../health/lateness.js'
+import { isInApplication, processProbes } from '../health/lateness.js'
 import { dataDisk } from '../health/space/node-space.js'
 import { ControlSocket } from './control/control-socket.js'
-import { watchDirectory } from './service/directory-watch.js'
 import { drain } from './stop/drain.js'
 import { checkDrain } from './stop/end-work.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
@@ -51,7 +49,6 @@ import { probeVoters } from './readiness/silent-voters.js'
 import { findSkipped } from './readiness/optional-groups.js'
 import { parseAddresses } from '../mesh/peers/addresses.js'
 import { checkLocalOnly, furtherReach } from '../mesh/local-only.js'
-import { isInApplication } from '../health/lateness.js'
 import { ReadinessRecord } from './readiness/readiness-record.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { hasAnyGroup } from '../recovery/restore/stored-groups.js'
@@ -62,6 +59,9 @@ import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE
 import { checkNamespace } from '../api/validate.js'
 import { isTokenName } from '../access/policy.js'
 import { ANNOUNCE_STOP } from '../storage/node/node-store.js'
+import { listFirst } from '../base/list-first.js'
+import { Repeater } from '../base/async/repeater.js'
+import type { Logger, PeerId, Startable } from '@libp2p/interface'
 import type { LoadCounters } from '../scheduling/work-queue.js'
 import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
@@ -83,7 +83,8 @@ import type { KeyRing } from '../crypto/index.js'
 import type { Deletions, NodeStore } from '../storage/index.js'
 import type { NamespaceKeys } from '../wire/index.js'
 import type { Reach } from '../mesh/local-only.js'
-import type { Logger, PeerId, Startable } from '@libp2p/interface'
+import type { Clock } from '../base/async/clock.js'
+import type { Log } from '../base/log.js'
 
 /** Time for which the next owner of the data directory waits for the stop of this node, after its grace time, in ms. */
 const STOP_MS = 30_000
@@ -105,6 +106,31 @@ interface Running {
   readonly store: NodeStore | undefined
   readonly keys: NamespaceKeys
   readonly serve: Libp2pNetworkInit['serve']
+}
+
+const LOOK_MS = 1_000
+
+/**
+ * Starts to check once a second that the data directory still exists. Its loss makes the store fail. `warn` reports a move, and `onCheck`
+ * gets each result.
+ */
+function watchDirectory (
+  store: NodeStore, clock: Clock, log: Log, warn: (message: string) => void, onCheck: (isMoved: boolean) => void
+): Repeater {
+  let wasMoved = false
+  const watch = new Repeater(clock, async () => {
+    const isMoved = await store.checkDirectory() === 'moved'
+    if (store.store.failure !== undefined) return Infinity
+    if (isMoved && !wasMoved) {
+      warn(`The data directory ${store.dataDir} or one of its parents was renamed. No data is lost, but the node fails when it needs ` +
+        'another file, and would start empty under this path: rename it back, or restart the node with the new path')
+    }
+    wasMoved = isMoved
+    onCheck(isMoved)
+    return LOOK_MS
+  }, error => { log('the data directory was not checked: %s', messageOf(error)) }, LOOK_MS)
+  watch.kick()
+  return watch
 }
 
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
@@ -195,7 +221,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       return reasons
     },
     objectionsToStop: async expected => {
-      const [node, hosts] = [this.running?.node, [...this.#hosts.values()]]
+      const [node, hosts] = [this.running && { ...this.running.node, pools: this.pools }, [...this.#hosts.values()]]
       return await objectionsToStop({
         raft: this, pools: this.pools, expected, joins: this.#isLoading,
         skipped: node && await findSkipped(node, hosts),
@@ -274,6 +300,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     }
     const network = new Libp2pNetwork({
       ...shared, advertise, hasDisk, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,
+      patchLibp2p: init.patchLibp2p,
       reservedRelays: () => this.relays?.reservedRelays,
       namespaces: () => this.#hosts.size,
       isNeeded: peer => node.exchange.sharesNamespace(peer.toString()) || [...this.#clients].some(client => client.uses(peer))
@@ -485,12 +512,11 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const hosts = [...this.#hosts.values()].filter(({ member }) => limits.force || !this.pools.contains(member.namespace))
     const results = await Promise.allSettled([
       ...pools.map(async pool => { await pool.departures.leave(limits) }),
-      ...hosts.map(async host => { await leaveInTurn(host, options) })
+      ...hosts.map(async host => { await host.leave({ ...limits, hasDefaultTimeout: options?.timeout === undefined }) })
     ])
     const failures = results.flatMap(result => result.status === 'rejected' ? [result.reason as Error] : [])
     if (failures.length === 0) return
-    const more = failures.length > MAX_REASONS ? `; and ${failures.length - MAX_REASONS} more` : ''
-    const reasons = failures.slice(0, MAX_REASONS).map(({ message }) => message).join('; ') + more
+    const reasons = listFirst(failures.map(({ message }) => message), MAX_REASONS, '; ')
     const message = `This node could not leave ${failures.length} of its ${results.length} groups, so keep its disk: ${reasons}`
     throw new MembershipError(message, { cause: failures[0] })
   }
@@ -636,7 +662,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     checkNamespace(namespace)
     const { node, serve } = this.#open()
     const host = this.#hosts.get(namespace)
-    if (host === undefined) throw new UnknownNamespaceError(`This node has not joined ${namespace}: call join('${namespace}') first`)
+    if (host === undefined) throw new UnknownNamespaceError(`This node has not joined ${namespace}: join it, or use a node that has`)
     const client: Client = makeLocalClient({
       node,
       serve,

@@ -65,7 +65,7 @@ export function encodeBlock (entries: readonly Entry[], allocate = (length: numb
     const entry = entries[i]
     const timeForm = entry.time === time ? TIME_SAME : entry.time > time ? TIME_LATER : TIME_FULL
     const { note } = entry
-    out[offset++] = kindCode(note === undefined ? entry.kind : 'noop') | (entry.term === term ? SAME_TERM : 0) | timeForm
+    out[offset++] = KINDS.indexOf(note === undefined ? entry.kind : 'noop') | (entry.term === term ? SAME_TERM : 0) | timeForm
     if (entry.term !== term) offset = writeVarint(out, offset, entry.term)
     if (timeForm !== TIME_SAME) offset = writeVarint(out, offset, timeForm === TIME_LATER ? entry.time - time : entry.time)
     offset = writeVarint(out, offset, packedLength(entry))
@@ -152,6 +152,8 @@ class BlockReader {
   varint (): number {
     const bytes = this.#bytes
     const start = this.#offset
+    // Most numbers have one byte, which needs none of the checks.
+    if (bytes[start] < 0x80) return bytes[this.#offset++]
     const end = varintEnd(bytes, start, MAX_VARINT_BYTES)
     if (end === undefined && bytes.length - start < MAX_VARINT_BYTES) throw this.#cutShort()
     const value = end === undefined ? Infinity : readVarint(bytes, start, end)
@@ -179,14 +181,6 @@ class BlockReader {
     if (this.#offset !== this.#bytes.length) {
       throw new BlockError(`${this.#bytes.length - this.#offset} bytes follow the block's last entry`)
     }
-  }
-}
-
-function kindCode (kind: EntryKind): number {
-  switch (kind) {
-    case 'command': return 0
-    case 'noop': return 1
-    case 'config': return 2
   }
 }
 

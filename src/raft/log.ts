@@ -54,7 +54,7 @@ export class RaftLog {
     this.#maxCachedBytes = maxCachedBytes
     this.#window = new EntryWindow(lastIndex + 1 - entries.length)
     for (const entry of entries) {
-      const fits = entry.index === this.#window.next && this.#termIn(entry.index, lastIndex) === entry.term
+      const fits = entry.index === this.#window.next && this.termAt(entry.index, lastIndex) === entry.term
       assert(fits, `the entry at index ${entry.index}, term ${entry.term} does not fit the log`)
       this.#window.push(entry)
     }
@@ -78,9 +78,7 @@ export class RaftLog {
   get cachedBytes (): number { return this.#window.bytes }
 
   /** Returns the term of the entry at `index`. Undefined if the log does not have it, or if it was compacted. */
-  termAt (index: number): number | undefined { return this.#termIn(index, this.lastIndex) }
-
-  #termIn (index: number, lastIndex: number): number | undefined {
+  termAt (index: number, lastIndex = this.lastIndex): number | undefined {
     if (index === this.prevIndex) return this.prevTerm
     return index > this.prevIndex && index <= lastIndex ? this.#terms.termAt(index) : undefined
   }

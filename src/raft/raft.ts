@@ -67,7 +67,6 @@ export class Raft implements Core {
   get term (): number { return this.#s.term }
   get leader (): MemberId | undefined { return this.#s.leader }
   get commit (): number { return this.#s.log.commit }
-  get uncommittedBytes (): number { return this.#s.log.uncommittedBytes }
   get firstIndex (): number { return this.#s.log.prevIndex + 1 }
   get lastIndex (): number { return this.#s.log.lastIndex }
   get lastTerm (): number { return this.#s.log.lastTerm }
@@ -397,7 +396,7 @@ export class Raft implements Core {
 
   #configurationChanged (): boolean {
     const { index, committed } = this.#reportedConfiguration
-    return this.#s.configurations.effective.index !== index || this.#s.configurationPending === committed
+    return this.#s.configurations.effective.index !== index || (!committed && index <= this.#s.log.commit)
   }
 
   #takeConfiguration (): Ready['configuration'] {

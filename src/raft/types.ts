@@ -428,7 +428,6 @@ export interface Core {
   readonly term: number
   readonly leader: MemberId | undefined
   readonly commit: number
-  readonly uncommittedBytes: number
   /** Returns the unapplied entries after the index `after`, committed or not. Leader only. */
   unapplied: (after: number) => UnappliedLog
   readonly firstIndex: number

@@ -12,30 +12,28 @@ export class EntryWindow {
   #slots: Array<Entry | undefined> = []
   /** Number of unused slots at the front. They are removed from time to time, because each removal moves all other slots. */
   #head = 0
-  #next: number
-  #bytes = 0
+  /** Index after the last entry. */
+  next: number
+  bytes = 0
 
-  constructor (next: number) { this.#next = next }
+  constructor (next: number) { this.next = next }
 
   /** Index of the first entry in memory; `next` if there is none. */
-  get first (): number { return this.#next - (this.#slots.length - this.#head) }
-  /** Index after the last entry. */
-  get next (): number { return this.#next }
-  get bytes (): number { return this.#bytes }
+  get first (): number { return this.next - (this.#slots.length - this.#head) }
 
   get (index: number): Entry | undefined {
-    return index >= this.first && index < this.#next ? this.#slots[this.#slots.length - (this.#next - index)] : undefined
+    return index >= this.first && index < this.next ? this.#slots[this.#slots.length - (this.next - index)] : undefined
   }
 
   push (entry: Entry): void {
     this.#slots.push(entry)
-    this.#next++
-    this.#bytes += entryBytes(entry)
+    this.next++
+    this.bytes += entryBytes(entry)
   }
 
   /** Returns the entries from `from` to before `to`, which must be in memory: at most `maxBytes`, but at least one. */
   slice (from: number, to: number, maxBytes: number): Entry[] {
-    const start = this.#slots.length - (this.#next - from)
+    const start = this.#slots.length - (this.next - from)
     const limit = start + (to - from)
     let end = start
     let bytes = 0
@@ -51,12 +49,12 @@ export class EntryWindow {
   /** Removes the entries from `index` on. Returns their bytes. */
   truncate (index: number): number {
     let bytes = 0
-    while (this.#next > index && this.#slots.length > this.#head) {
+    while (this.next > index && this.#slots.length > this.#head) {
       bytes += entryBytes(this.#slots.pop() as Entry)
-      this.#next--
+      this.next--
     }
-    this.#next = index
-    this.#bytes -= bytes
+    this.next = index
+    this.bytes -= bytes
     return bytes
   }
 
@@ -67,19 +65,19 @@ export class EntryWindow {
 
   /** Removes the oldest entries up to `index`, until at most `maxBytes` are left. */
   shrink (index: number, maxBytes: number): void {
-    while (this.#bytes > maxBytes && this.first <= index && this.#head < this.#slots.length) this.#dropFirst()
+    while (this.bytes > maxBytes && this.first <= index && this.#head < this.#slots.length) this.#dropFirst()
   }
 
   /** Removes all entries. The next one has the index `next`. */
   reset (next: number): void {
     this.#slots = []
     this.#head = 0
-    this.#next = next
-    this.#bytes = 0
+    this.next = next
+    this.bytes = 0
   }
 
   #dropFirst (): void {
-    this.#bytes -= entryBytes(this.#slots[this.#head] as Entry)
+    this.bytes -= entryBytes(this.#slots[this.#head] as Entry)
     this.#slots[this.#head++] = DROPPED
     if (this.#head === this.#slots.length) {
       this.#slots.length = 0

@@ -35,6 +35,8 @@ type SendOptions = Omit<SessionCommandOptions, 'timeout'>
  * group remembers.
  */
 export class CommandSession {
+  /** Log index at which the session was opened. */
+  readonly id: number
   readonly #group: CommandTarget
   readonly #secret: Uint8Array
   readonly #clock: Clock
@@ -42,8 +44,9 @@ export class CommandSession {
   readonly #underWay = new Set<number>()
   #next = 1
 
-  /** @param id - log index at which the session was opened */
-  constructor (group: CommandTarget, readonly id: number, secret: Uint8Array, clock: Clock) {
+  /** @internal */
+  constructor (group: CommandTarget, id: number, secret: Uint8Array, clock: Clock) {
+    this.id = id
     this.#group = group
     this.#secret = secret
     this.#clock = clock
@@ -127,8 +130,11 @@ function unanswered (id: number, cause: unknown): UnknownOutcomeError {
  * Opens a session of commands for a namespace whose state machine is an `ExactlyOnce`. It needs no closing: the group forgets
  * the session that was silent for longest when a new one needs its slot.
  */
+export function openCommandSession (group: CommandTarget, options?: AbortOptions): Promise<CommandSession>
+/** @internal */
+export function openCommandSession (group: CommandTarget, options: AbortOptions & { clock?: Clock }): Promise<CommandSession>
 export async function openCommandSession (
-  group: CommandTarget, { signal, clock = systemClock }: AbortOptions & { clock?: Clock | undefined } = {}
+  group: CommandTarget, { signal, clock = systemClock }: AbortOptions & { clock?: Clock } = {}
 ): Promise<CommandSession> {
   // A machine without the wrapper would get the opening command, and might throw on all members.
   if (isHandle(group) && (await group.stats({ signal }))?.machineKind === 'plain') throw notWrapped()
@@ -145,7 +151,7 @@ export async function openCommandSession (
   return new CommandSession(group, index, secret, clock)
 }
 
-/** A member or a client. An older member names no kind. */
+/** A member or a client. */
 interface Handle extends CommandTarget { stats: (options: AbortOptions) => Promise<{ machineKind?: string } | undefined> }
 
 const isHandle = (group: CommandTarget): group is Handle => 'namespace' in group && 'stats' in group && typeof group.stats === 'function'

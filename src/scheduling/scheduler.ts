@@ -1,7 +1,4 @@
-import { ServingQueue } from '../base/async/serving-queue.js'
-import { SplitQueue } from '../base/async/split-queue.js'
-import { SteadyUse } from '../base/async/steady-use.js'
-import { StepQueue } from '../base/async/step-queue.js'
+import { StepQueue, MAX_WEIGHT } from './step-queue.js'
 import type { Clock } from '../base/async/clock.js'
 
 /** Time after which a step ends if another one waits, in ms. */
@@ -10,13 +7,24 @@ export const STEP_MS = 1
 export const ROUND_MS = 3
 /** A longer step has mostly met the garbage collector or another process. Its namespace must not wait until all have used as much. */
 const MAX_CHARGE_MS = 2 * ROUND_MS
+/** The same for its class. It is higher, so that a class with long steps still gets only its part. */
+const MAX_CLASS_CHARGE_MS = 50
 /**
  * In a busy application, the steps of a round get this part of the time for which they have waited, up to a limit in ms. With
  * {@link ROUND_MS} alone, a large command would time out between long tasks of the application.
  */
 const BUSY_ROUND = { part: 1 / 8, maxMs: 16 }
-/** While both classes have steps, serving gets this many times as long as upkeep. */
-const SERVING_PER_UPKEEP = 3
+
+interface Step { readonly namespace: string, readonly run: () => void, readonly queuedAt: number }
+
+/** A class of work. The classes that have steps divide the time in the ratio of their parts. */
+class WorkClass {
+  readonly steps = new StepQueue<Step>(STEP_MS)
+  /** The virtual time at which its next step begins. */
+  startsAt = 0
+
+  constructor (readonly part: number) {}
+}
 
 export type SchedulerClock = Pick<Clock, 'now' | 'setImmediate' | 'afterReactions'>
 
@@ -63,17 +71,22 @@ export class SwitchingShare implements Share {
  * the I/O of the event loop. While no step waits, work runs where it arises, and costs only a look at the clock.
  */
 export class Scheduler {
-  readonly steady: SteadyUse
+  /** Returns the weight of a namespace, from 0 to {@link MAX_WEIGHT}. The node sets it. */
+  weightOf: (namespace: string) => number = () => 0
   readonly #clock: SchedulerClock
-  readonly #upkeep = new StepQueue(MAX_CHARGE_MS)
-  readonly #serving: ServingQueue
-  readonly #steps: SplitQueue
+  readonly #upkeep = new WorkClass(1)
+  readonly #serving = new WorkClass(3)
+  readonly #catchUp = new WorkClass(12)
+  readonly #classes = [this.#upkeep, this.#serving, this.#catchUp]
+  readonly #behind = new Set<string>()
+  #virtualTime = 0
+  #waiting = 0
   #controls: Array<() => void> = []
   /** The end of the time for the present phase. Undefined until some work of this round of the event loop asks. */
   #endsAt: number | undefined
   #isScheduled = false
   #isStepping = false
-  #running: { readonly isUpkeep: boolean, readonly namespace: string, readonly endsAt: number } | undefined
+  #running: { readonly workClass: WorkClass, readonly namespace: string, readonly endsAt: number } | undefined
   #upkeepWaitedMs = 0
   #promoted: string | undefined
   /** When the last round ended, if it has left steps. */
@@ -83,17 +96,27 @@ export class Scheduler {
   /** `isInApplication`: a program's own work shares the event loop. */
   constructor (clock: SchedulerClock, { isInApplication = false } = {}) {
     this.#clock = clock
-    this.steady = new SteadyUse(clock)
-    this.#serving = new ServingQueue(this.steady, MAX_CHARGE_MS)
-    this.#steps = new SplitQueue(this.#upkeep, this.#serving, () => SERVING_PER_UPKEEP)
     this.#isInApplication = isInApplication
   }
 
-  /** For calls, applying, and all that they wait for. Work for all namespaces has a name without a leading slash, and counts as senior. */
-  serving (namespace: string): Share { return new QueuedShare(this, false, namespace) }
+  /** For calls, and all that they wait for. Work for all namespaces has a name without a leading slash, and the highest weight. */
+  serving (namespace: string): Share { return new QueuedShare(this, namespace, () => this.#serving) }
+
+  /** For applying, and all that it waits for. It counts as serving, unless the namespace is behind. Its steps may then pass each other. */
+  applying (namespace: string): Share {
+    return new QueuedShare(this, namespace, () => this.#behind.has(namespace) ? this.#catchUp : this.#serving)
+  }
+
+  /** Says whether committed entries of a namespace have waited too long. With an equal share beside scans, it might never catch up. */
+  setBehind (namespace: string, isBehind: boolean): void {
+    if (isBehind) this.#behind.add(namespace)
+    else this.#behind.delete(namespace)
+  }
 
   /** For foundings, openings, snapshots, scrubs, backups and the like, whoever has asked for them. */
-  upkeep (namespace: string): Share { return new QueuedShare(this, true, namespace) }
+  upkeep (namespace: string): Share {
+    return new QueuedShare(this, namespace, () => namespace === this.#promoted ? this.#serving : this.#upkeep)
+  }
 
   /** From now on, the upkeep of this namespace, and of no other one, counts as serving. It may pass its own steps that wait already. */
   promote (namespace: string | undefined): void { this.#promoted = namespace }
@@ -115,27 +138,34 @@ export class Scheduler {
   }
 
   /** How long the last step of upkeep had waited, in ms. 0 if no other one waits. */
-  get upkeepDelayMs (): number { return this.#upkeep.length === 0 ? 0 : this.#upkeepWaitedMs }
+  get upkeepDelayMs (): number { return this.#upkeep.steps.length === 0 ? 0 : this.#upkeepWaitedMs }
 
   /** For the shares. See {@link Share.isOver}. */
-  isOver (isUpkeep: boolean, namespace: string): boolean {
+  isOver (workClass: WorkClass, namespace: string): boolean {
     const running = this.#running
-    const isOwnStep = running?.namespace === namespace && running.isUpkeep === this.#countsAsUpkeep(isUpkeep, namespace)
+    const isOwnStep = running?.namespace === namespace && running.workClass === workClass
     if (isOwnStep && this.#clock.now() < running.endsAt) return false
-    return this.#hasSteps || this.isRoundOver
+    return this.#waiting > 0 || this.isRoundOver
   }
 
   /** For the shares. See {@link Share.run}. */
-  add (isUpkeepShare: boolean, namespace: string, run: () => void): void {
-    const isUpkeep = this.#countsAsUpkeep(isUpkeepShare, namespace)
-    const queue = isUpkeep ? this.#upkeep : this.#serving
-    queue.push({ namespace, isUpkeep, run, queuedAt: this.#clock.now() })
+  add (workClass: WorkClass, namespace: string, run: () => void): void {
+    // Idleness earns no credit.
+    workClass.startsAt = Math.max(workClass.startsAt, this.#virtualTime)
+    const weight = workClass === this.#upkeep ? 0 : namespace.startsWith('/') ? this.weightOf(namespace) : MAX_WEIGHT
+    workClass.steps.push(namespace, { namespace, run, queuedAt: this.#clock.now() }, weight)
+    this.#waiting++
     if (!this.#isStepping) this.#schedule()
   }
 
-  #countsAsUpkeep (isUpkeep: boolean, namespace: string): boolean { return isUpkeep && namespace !== this.#promoted }
+  /** Upkeep keeps its quarter while a namespace catches up. */
+  get #upkeepPart (): number { return 1 + (this.#catchUp.steps.length > 0 ? this.#catchUp.part / this.#serving.part : 0) }
 
-  get #hasSteps (): boolean { return this.#steps.length > 0 }
+  #nextClass (): WorkClass {
+    let next: WorkClass | undefined
+    for (const each of this.#classes) if (each.steps.length > 0 && each.startsAt < (next?.startsAt ?? Infinity)) next = each
+    return next as WorkClass
+  }
 
   #schedule (): void {
     if (this.#isScheduled) return
@@ -152,7 +182,7 @@ export class Scheduler {
     } finally {
       this.#isScheduled = false
       if (this.#controls.length > 0) this.#schedule()
-      if (!this.#hasSteps) this.#endsAt = undefined
+      if (this.#waiting === 0) this.#endsAt = undefined
       else if (!this.#isStepping) void this.#runSteps()
     }
   }
@@ -165,11 +195,15 @@ export class Scheduler {
       let now = this.#clock.now()
       let reactedAt = now
       const endsAt = this.#endsAt = now + this.#roundMs(now)
-      while (this.#hasSteps && now < endsAt) {
-        const { namespace, isUpkeep, run, queuedAt } = this.#steps.shift()
+      while (this.#waiting > 0 && now < endsAt) {
+        const workClass = this.#nextClass()
+        const isUpkeep = workClass === this.#upkeep
+        const { namespace, run, queuedAt } = workClass.steps.shift()
+        this.#waiting--
+        this.#virtualTime = workClass.startsAt
         const began = now
         if (isUpkeep) this.#upkeepWaitedMs = began - queuedAt
-        this.#running = { isUpkeep, namespace, endsAt: began + STEP_MS }
+        this.#running = { workClass, namespace, endsAt: began + STEP_MS }
         try {
           run()
           await undefined
@@ -180,14 +214,15 @@ export class Scheduler {
             reactedAt = now = this.#clock.now()
           }
         } finally {
-          this.#steps.charge(now - began)
+          workClass.steps.charge(Math.min(now - began, MAX_CHARGE_MS))
+          workClass.startsAt += Math.min(now - began, MAX_CLASS_CHARGE_MS) / (isUpkeep ? this.#upkeepPart : workClass.part)
         }
       }
     } finally {
       this.#isStepping = false
       this.#running = this.#endsAt = undefined
-      this.#leftAt = this.#isInApplication && this.#hasSteps ? this.#clock.now() : undefined
-      if (this.#hasSteps) this.#schedule()
+      this.#leftAt = this.#isInApplication && this.#waiting > 0 ? this.#clock.now() : undefined
+      if (this.#waiting > 0) this.#schedule()
     }
   }
 
@@ -203,11 +238,11 @@ export class Scheduler {
 }
 
 class QueuedShare implements Share {
-  constructor (private readonly scheduler: Scheduler, private readonly isUpkeep: boolean, private readonly namespace: string) {}
+  constructor (private readonly scheduler: Scheduler, private readonly namespace: string, private readonly classNow: () => WorkClass) {}
 
-  get isOver (): boolean { return this.scheduler.isOver(this.isUpkeep, this.namespace) }
+  get isOver (): boolean { return this.scheduler.isOver(this.classNow(), this.namespace) }
 
   turn (): Promise<void> { return new Promise(resolve => { this.run(resolve) }) }
 
-  run (step: () => void): void { this.scheduler.add(this.isUpkeep, this.namespace, step) }
+  run (step: () => void): void { this.scheduler.add(this.classNow(), this.namespace, step) }
 }

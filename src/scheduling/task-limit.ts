@@ -1,8 +1,13 @@
 import { Fifo } from '../base/async/fifo.js'
-import { abortReason, whenAborted } from '../base/async/signals.js'
+import { abortReason, untilSettled, whenAborted } from '../base/async/signals.js'
+import type { Clock } from '../base/async/clock.js'
 
-/** With `both ends`, the newest and the oldest task alternate. So one task does not wait for a crowd, and none waits for ever. */
-export type TaskOrder = 'oldest first' | 'both ends'
+export interface TaskLimitOptions {
+  /** The newest and the oldest task alternate. So one task does not wait for a crowd, and none waits for ever. */
+  readonly fromBothEnds?: boolean
+  /** A task that takes this long goes on without its turn, so that it holds up no others. */
+  readonly longestTurn?: { readonly clock: Clock, readonly ms: number }
+}
 
 interface Waiting { start: (() => void) | undefined }
 
@@ -16,7 +21,7 @@ export class TaskLimit {
   #free: number
   #takesNewest = false
 
-  constructor (most: number, private readonly order: TaskOrder = 'oldest first') { this.#free = most }
+  constructor (most: number, private readonly options: TaskLimitOptions = {}) { this.#free = most }
 
   /** Whether tasks wait for their turn. */
   get hasBacklog (): boolean { return this.#waiting.length > 0 }
@@ -25,18 +30,23 @@ export class TaskLimit {
     signal?.throwIfAborted()
     if (this.#free > 0) this.#free--
     else await this.#turn(signal)
+    const { longestTurn } = this.options
+    let outcome: Promise<T>
     try {
-      return await task()
+      outcome = task()
+      if (longestTurn === undefined) return await outcome
+      await untilSettled(longestTurn.clock, longestTurn.ms, outcome)
     } finally {
       this.#startNext()
     }
+    return await outcome
   }
 
   #startNext (): void {
     while (this.#waiting.length > 0) {
       const next = (this.#takesNewest ? this.#waiting.pop() : this.#waiting.shift()) as Waiting
       if (next.start === undefined) continue
-      this.#takesNewest = this.order === 'both ends' && !this.#takesNewest
+      this.#takesNewest = this.options.fromBothEnds === true && !this.#takesNewest
       next.start()
       return
     }

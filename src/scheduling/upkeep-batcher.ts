@@ -1,6 +1,4 @@
-import { defer } from '../base/async/deferred.js'
 import type { Clock } from '../base/async/clock.js'
-import type { Deferred } from '../base/async/deferred.js'
 import type { Scheduler } from './scheduler.js'
 
 /** Longest wait, in ms. */
@@ -12,8 +10,8 @@ const MAX_SIZE = 32
  * Holds back the writes and messages of upkeep while further steps of it wait, so that they share a sync of the disk and a packet. If those
  * of each short round left by themselves, many foundings would take twice the CPU time. Work that is alone does not wait.
  */
-export class Convoy {
-  #next: { readonly departure: Deferred<undefined>, readonly since: number, size: number } | undefined
+export class UpkeepBatcher {
+  #next: { readonly flushed: PromiseWithResolvers<undefined>, readonly since: number, size: number } | undefined
 
   constructor (private readonly clock: Pick<Clock, 'now'>, private readonly scheduler: Pick<Scheduler, 'upkeepDelayMs' | 'control'>) {}
 
@@ -21,11 +19,11 @@ export class Convoy {
   join (): Promise<void> | undefined {
     if (this.#next === undefined) {
       if (this.scheduler.upkeepDelayMs === 0) return undefined
-      this.#next = { departure: defer(), since: this.clock.now(), size: 0 }
+      this.#next = { flushed: Promise.withResolvers(), since: this.clock.now(), size: 0 }
       this.scheduler.control(this.#look)
     }
     this.#next.size++
-    return this.#next.departure.promise
+    return this.#next.flushed.promise
   }
 
   readonly #look = (): void => {
@@ -36,6 +34,6 @@ export class Convoy {
       return
     }
     this.#next = undefined
-    next.departure.resolve(undefined)
+    next.flushed.resolve(undefined)
   }
 }

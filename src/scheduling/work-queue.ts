@@ -35,6 +35,8 @@ export interface WorkQueueInit {
   readonly hurries?: () => boolean
   /** Returns the part of the latest latency that is known to come from load, in ms. */
   readonly lagMs?: () => number
+  /** Returns whether so many bytes may be in flight. A task of any size gets into an empty window. Default: always. */
+  readonly allowsBytes?: (bytes: number) => boolean
 }
 
 /** A task in its queue. `task` is undefined once it has left. */
@@ -66,10 +68,11 @@ export class WorkQueue {
   /** Exists while tasks wait. */
   #deadlines: Deadlines | undefined
   #laneWork = 0
+  /** Bytes in flight, in the window and in the lane. */
+  #bytes = 0
   /** The waiting work that has started last, at about the same time. */
   #wave = { at: -Infinity, work: 0 }
   #nextWave: Timer | undefined
-  #isDraining = false
   /** Time at which a task last entered the window, or was served in it. */
   #movedAt = -Infinity
 
@@ -77,51 +80,46 @@ export class WorkQueue {
 
   get waiting (): Readonly<Amount> { return this.#waiting }
   waitingOf (caller: string): Readonly<Amount> { return this.#queues.get(caller) ?? NOTHING }
-  /** Whether the next task starts at once, whatever it is. */
-  get isFree (): boolean { return this.#queues.size === 0 && this.#hasRoom }
+  /** Whether the next task starts at once, whatever its work is. */
+  get isFree (): boolean { return this.#queues.size === 0 && this.window.hasRoom }
 
   /** If the task must wait, returns a function that withdraws it, or the task that has replaced it. */
   add (task: Task): (() => void) | undefined {
-    if (this.isFree) this.#startInWindow(task)
+    if (this.isFree && this.#fitsBytes(task)) this.#startInWindow(task)
     else if (this.waitingOf(task.caller).calls === 0 && this.#fitsLane(task)) this.#startInLane(task)
     else return this.#enqueue(task)
     return undefined
   }
 
-  /** Starts nothing until the work in flight has ended or stalls. Call it when later tasks will take a shorter path than earlier ones. */
-  drain (): void { this.#isDraining = !this.#isIdle }
+  #fitsBytes ({ bytes }: Task): boolean { return this.window.isEmpty || this.init.allowsBytes?.(this.#bytes + bytes) !== false }
 
-  get #isIdle (): boolean { return this.window.isEmpty && this.#laneWork === 0 }
-
-  get #hasRoom (): boolean { return this.window.hasRoom && !this.#isDraining }
-
-  #fitsLane ({ work, isUrgent }: Task): boolean {
+  #fitsLane (task: Task): boolean {
     const { part, least, most } = QUIET_WORK
-    return !this.#isDraining && this.#laneWork + work <= (isUrgent ? URGENT_WORK : Math.min(Math.max(this.window.size * part, least), most))
+    const maxWork = task.isUrgent ? URGENT_WORK : Math.min(Math.max(this.window.size * part, least), most)
+    return this.#laneWork + task.work <= maxWork && this.#fitsBytes(task)
   }
 
   #startInWindow (task: Task): void {
     const { clock, lagMs } = this.init
-    const flight = this.window.enter(task.work, this.#movedAt = clock.now())
+    const { work, bytes } = task
+    const flight = this.window.enter(work, this.#movedAt = clock.now())
+    this.#bytes += bytes
     task.start(isServed => {
+      this.#bytes -= bytes
       this.window.leave(flight)
       if (isServed) this.window.adapt(flight, this.#movedAt = clock.now(), lagMs?.() ?? 0, this.#waiting.calls > 0)
-      this.#afterEnd()
+      this.#fillWindow()
     })
   }
 
   #startInLane (task: Task): void {
-    const { work } = task
+    const { work, bytes } = task
     this.#laneWork += work
+    this.#bytes += bytes
     task.start(() => {
+      this.#bytes -= bytes
       this.#laneWork -= work
-      if (this.#isDraining) this.#afterEnd()
     })
-  }
-
-  #afterEnd (): void {
-    if (this.#isIdle) this.#isDraining = false
-    this.#fillWindow()
   }
 
   #enqueue (task: Task): () => void {
@@ -195,7 +193,9 @@ export class WorkQueue {
     this.#startUrgent(queue)
   }
 
-  #fillWindow (): void { while (this.#queues.size > 0 && (this.init.isClosed() || (this.#hasRoom && this.#keepsPace()))) this.#startNext() }
+  #fillWindow (): void {
+    while (this.#queues.size > 0 && (this.init.isClosed() || (this.window.hasRoom && this.#keepsPace()))) if (!this.#startNext()) return
+  }
 
   /**
    * Returns whether the next waiting task may start now. If not, tries again later. Tasks that start together also end together, and
@@ -214,17 +214,19 @@ export class WorkQueue {
     return false
   }
 
-  /** Starts the task whose turn it is, and forgets the empty queues before it. */
-  #startNext (): void {
+  /** Starts the task whose turn it is, and forgets the empty queues before it. Returns false if it has started none. */
+  #startNext (): boolean {
     for (let queue = this.#round.first; queue !== undefined; queue = this.#round.first) {
       const slot = this.#firstOf(queue)
       if (slot !== undefined && queue.credit > 0) {
+        // It keeps its turn, or small tasks would always take the room that a large one needs.
+        if (!this.#fitsBytes(slot.task as Task) && !this.init.isClosed()) return false
         const task = this.#vacate(queue, slot)
         queue.credit -= task.work
         this.#wave.work += task.work
         this.#startInWindow(task)
         this.#startUrgent(queue)
-        return
+        return true
       }
       this.#round.shift()
       queue.credit += QUANTUM
@@ -233,6 +235,7 @@ export class WorkQueue {
     }
     this.#deadlines?.close()
     this.#deadlines = undefined
+    return false
   }
 
   #checkLater (): void {
@@ -240,7 +243,6 @@ export class WorkQueue {
       this.#checkLater()
       if (this.init.hurries?.() === true) for (const queue of this.#queues.values()) this.#hurry(queue)
       const isStalled = this.init.clock.now() - this.#movedAt >= STALL_MS && this.init.probes?.() === true
-      if (isStalled) this.#isDraining = false
       if (isStalled || this.#waiting.calls === 0) this.#startNext()
       this.#fillWindow()
     })

@@ -11,28 +11,28 @@ import { Calls } from './calls.js'
 import { AHEAD, WHOLE_NODE } from './lanes.js'
 import { areSame, Reporter } from './reporter.js'
 import { Plain } from './values.js'
+import type { PeerId } from '@libp2p/interface'
 import type { Message } from './calls.js'
 import type { Lane } from './lanes.js'
 import type { Pipe } from './pipe.js'
 import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, HandleReport, NodeReport, PoolReport } from './protocol.js'
 import type { Signs } from './reporter.js'
 import type {
-  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, NodeStats, PoolClientOptions,
-  PoolOpenOptions, PoolOptions, PoolRestoreOptions, Pool as PoolApi, Raft, RaftNodeEvents, StopOptions
+  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, NodeStats, Pool as PoolApi,
+  PoolClientOptions, PoolOpenOptions, PoolOptions, PoolRestoreOptions, Raft, RaftNodeEvents, StopOptions
 } from '../api/api.js'
 import type { Logger } from '../api/logger.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { LoadCounters } from '../scheduling/work-queue.js'
 import type { InProcessNode } from '../create-node.js'
 import type { Client } from '../requests/client/client.js'
-import type { AskOptions, ProposeOptions } from '../requests/handle/handle.js'
+import type { PipeEnd } from '../requests/handle/pipe-end.js'
 import type { WorkReading } from '../kv/leader/work-reading.js'
 import type { Expected, Objection } from '../member/context/internals.js'
 import type { Cluster } from '../member/cluster.js'
 import type { Proposed } from '../requests/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../requests/protocol/queries.js'
-import type { Load } from '../requests/protocol/write-load.js'
-import type { PeerId } from '@libp2p/interface'
+import type { AskOptions, ProposeOptions } from '../requests/handle/handle-context.js'
 
 const NODE_EVENTS = Object.keys({ bootstrap: true, failed: true, name: true } satisfies Record<keyof RaftNodeEvents, true>)
 const CLUSTER_EVENTS = Object.keys({
@@ -50,6 +50,8 @@ export class MemberSide {
   readonly #handles = new Map<number, Handle>()
   /** Ends the listeners on each client, so that a client that is released can be collected. */
   readonly #releases = new Map<number, () => void>()
+  /** The calls of each handle that wait in the application, as far as they are counted here. */
+  readonly #waitingCalls = new Map<number, number>()
   readonly #pools = new Map<number, Pool>()
   readonly #servers = new Map<string, HttpServer>()
   /** The group in which each handle has served a call after it caught up. Until then, each result is preceded by a report. */
@@ -186,12 +188,16 @@ export class MemberSide {
     }
   }
 
-  async propose (id: number, what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Plain<Proposed>> {
-    return await this.#serve(id, handle => handle[PIPE_END].passOn(what, command, load, options))
+  async propose (id: number, what: string, command: Uint8Array, kv: boolean, options: ProposeOptions): Promise<Plain<Proposed>> {
+    return await this.#serve(id, end => end.write(what, command, kv, options))
   }
 
   async ask (id: number, query: Query, options: AskOptions): Promise<Plain<Answer<QueryType>>> {
-    return await this.#serve(id, handle => handle.ask<QueryType>(query, options))
+    return await this.#serve(id, end => end.ask<QueryType>(query, options))
+  }
+
+  async barrier (id: number, options: AskOptions): Promise<Plain<number>> {
+    return await this.#serve(id, end => end.barrier(options), true)
   }
 
   /** `take` resolves when the application wants the next piece. */
@@ -205,6 +211,7 @@ export class MemberSide {
     if (counters === undefined) return
     counters.waitingCalls += change.waitingCalls
     counters.refusedCalls += change.refusedCalls
+    this.#waitingCalls.set(id, (this.#waitingCalls.get(id) ?? 0) + change.waitingCalls)
   }
 
   async readWork (id: number): Promise<Plain<WorkReading>> { return new Plain(await (this.#handle(id) as Cluster)[INTERNALS].readWork()) }
@@ -237,18 +244,19 @@ export class MemberSide {
     await this.#node.stop({ leave, onProgress })
   }
 
-  async #serve<T> (id: number, call: (handle: Handle) => Promise<T>): Promise<Plain<T>> {
+  /** `needsReport`: the program may look at the state of the handle next. */
+  async #serve<T> (id: number, call: (end: PipeEnd) => Promise<T>, needsReport = false): Promise<Plain<T>> {
     const handle = this.#handle(id)
     let isRoutine = false
     try {
-      const result = await call(handle)
+      const result = await call(handle[PIPE_END])
       const group = handle[PIPE_END].servingGroup ?? ''
       isRoutine = this.#usedGroups.get(handle) === group
       if (!isRoutine && !(INTERNALS in handle && handle[INTERNALS].whyBehind() !== undefined)) this.#usedGroups.set(handle, group)
       return new Plain(result)
     } finally {
       // A report costs more than a call, and such a result changes only figures.
-      if (isRoutine) this.#reporter.soon(id)
+      if (isRoutine && !needsReport) this.#reporter.soon(id)
       else for (const each of [id, 0]) this.#reporter.now(each)
     }
   }
@@ -261,7 +269,7 @@ export class MemberSide {
 
   #pool (id: number): Pool {
     const pool = this.#pools.get(id)
-    if (pool === undefined) throw new ClosedError('The pool is closed on this node: call node.pool() again')
+    if (pool === undefined) throw new ClosedError('The pool is closed on this node: open it again, or use another node')
     return pool
   }
 
@@ -304,7 +312,9 @@ export class MemberSide {
   #forget (id: number): void {
     const lane = this.#handles.get(id)?.namespace ?? WHOLE_NODE
     this.#reporter.delete(id)
-    for (const known of [this.#handles, this.#releases, this.#pools]) known.delete(id)
+    // All clients of the node share their counters, and the end of these calls will be reported too late.
+    this.count(id, { waitingCalls: -(this.#waitingCalls.get(id) ?? 0), refusedCalls: 0 })
+    for (const known of [this.#handles, this.#releases, this.#waitingCalls, this.#pools]) known.delete(id)
     this.#calls.tell(lane, 'closed', id)
   }
 

@@ -1,9 +1,10 @@
+import { applyAsClient } from '../requests/handle/gathered-writes.js'
 import { PipedHandle } from './piped-handle.js'
 import { printAs } from '../base/print-as.js'
+import type { PeerId } from '@libp2p/interface'
 import type { ClientReport } from './protocol.js'
 import type { Client } from '../api/api.js'
-import type { AskOptions } from '../requests/handle/handle.js'
-import type { PeerId } from '@libp2p/interface'
+import type { AskOptions } from '../requests/handle/handle-context.js'
 
 /** The handle of a client that runs in the child. */
 export class PipedClient extends PipedHandle<Client, ClientReport> implements Client {
@@ -11,7 +12,6 @@ export class PipedClient extends PipedHandle<Client, ClientReport> implements Cl
 
   readonly addLearner = this.forward('addLearner')
   readonly addVoter = this.forward('addVoter')
-  readonly apply = this.forward('apply')
   readonly query = this.forward('query')
   readonly authorize = this.forward('authorize')
   readonly cancelMerge = this.forward('cancelMerge')
@@ -38,6 +38,8 @@ export class PipedClient extends PipedHandle<Client, ClientReport> implements Cl
 
   get closed (): boolean { return this.#isClosing || this.known.closing.signal.aborted }
   get deleted (): boolean { return this.known.report.deleted }
+
+  readonly apply: Client['apply'] = (command, options) => applyAsClient(this.writes, command, options)
 
   peers (): PeerId[] { return [...this.known.report.peers] }
 

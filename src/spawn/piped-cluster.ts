@@ -5,15 +5,15 @@ import { INTERNALS } from '../member/context/internals.js'
 import { UNTIL_SILENT } from './calls.js'
 import { PipedHandle } from './piped-handle.js'
 import { printAs } from '../base/print-as.js'
+import type { PeerId } from '@libp2p/interface'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
 import type { ClusterReport, NodeReport } from './protocol.js'
 import type { Cluster, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, Member, QuotaStatus } from '../api/api.js'
-import type { AskOptions, ProposeOptions } from '../requests/handle/handle.js'
 import type { WorkReading } from '../kv/leader/work-reading.js'
 import type { MemberInternals, WithInternals } from '../member/context/internals.js'
 import type { Proposed } from '../requests/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../requests/protocol/queries.js'
-import type { PeerId } from '@libp2p/interface'
+import type { AskOptions, CommandSource, ProposeOptions } from '../requests/handle/handle-context.js'
 
 export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {
   readonly node: NodeReport
@@ -27,7 +27,7 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   readonly #events = new GuardedEmitter<ClusterEvents>(this.context.log)
 
   constructor (private readonly joined: PipedClusterInit, known: HandleState<ClusterReport>) {
-    super({ ...joined, maxOperations: joined.limits.batch }, known)
+    super({ ...joined, maxOperations: joined.limits.batch, hasLeader: () => this.leader() !== undefined }, known)
     this.isEncrypted = joined.isEncrypted
   }
 
@@ -92,13 +92,13 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   }
 
   /** The child gets commands in bundles, so their limits are checked here. */
-  override propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
+  override propose (what: string, command: Uint8Array, options?: ProposeOptions, source?: CommandSource): Promise<Proposed> {
     try {
-      checkKvCommand(command, this.joined.limits)
+      const checked = checkKvCommand(command, this.joined.limits, source)
+      return super.propose(what, command, options, checked)
     } catch (error) {
       return Promise.reject(error)
     }
-    return super.propose(what, command, options)
   }
 
   override async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {

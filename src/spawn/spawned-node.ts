@@ -189,7 +189,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   clientFor (principal: PeerId | string, namespace: string): Client {
     checkNamespace(namespace)
     if (!this.#joined.has(namespace)) {
-      throw new UnknownNamespaceError(`This node has not joined ${namespace}: call join('${namespace}') first`)
+      throw new UnknownNamespaceError(`This node has not joined ${namespace}: join it, or use a node that has`)
     }
     return this.#makeClient(namespace, undefined, isTokenName(principal) ? principal : checkPeer(principal, 'principal'))
   }

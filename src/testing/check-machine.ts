@@ -6,8 +6,8 @@ import { checkNumber, checkOptions, describe } from '../base/arguments.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
 import { resolveJoinOptions } from '../api/options.js'
 import { MachineRun } from './machine-run.js'
-import type { StateMachine } from '../machine/index.js'
 import type { Step } from './machine-run.js'
+import type { StateMachine } from '../machine/types.js'
 
 /** A command for {@link checkMachine}. A string counts as UTF-8. `version` is the group's version from this command on. */
 export type TestCommand = Uint8Array | string | { readonly data: Uint8Array | string, readonly version: number }

@@ -1,9 +1,9 @@
 import { concat } from 'uint8arrays/concat'
-import { MachineAdapter } from '../machine/index.js'
 import { WrongMachineError } from '../machine/wrong-machine.js'
 import { encodeConfiguration, makeConfiguration } from '../raft/configuration.js'
-import type { StateMachine } from '../machine/index.js'
+import { MachineAdapter } from '../machine/machine-adapter.js'
 import type { Configuration, Entry } from '../raft/types.js'
+import type { StateMachine } from '../machine/types.js'
 
 const FIRST_TIME = Date.UTC(2030, 0)
 /** Bytes at the start of a snapshot that `restore` gets one by one, which splits lines. Characters are split everywhere. */

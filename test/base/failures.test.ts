@@ -73,8 +73,3 @@ it('a request that gives up keeps its reason apart, also for a peer and in a cop
   expect(message).toBe(`${what} gave up after 100 ms: no leader`)
   expect([error, errorFromWire(name, message, undefined, facts), copy].map(reasonOf)).toEqual(['no leader', 'no leader', 'no leader'])
 })
-
-it('takes the reason from the message only if an older peer has sent it', () => {
-  const message = 'a write in /raft/a gave up after 5 ms, nothing was written: no leader'
-  expect([errorFromWire('NoLeaderError', message), new NoLeaderError(message)].map(reasonOf)).toEqual(['no leader', message])
-})

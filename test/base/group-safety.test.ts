@@ -90,7 +90,7 @@ describe('a voter that a probe finds silent', () => {
   ])('%s', (_, situation, faultTolerance) => {
     const reported = safety({ ...five, ...situation })
     expect(withSilent(reported, ['B'], String)).toMatchObject({ faultTolerance, faults: expect.arrayContaining([expect.stringContaining('B')]) })
-    // An older leader sends only texts, and those of a newer one may have any wording.
-    for (const other of [{ uncounted: undefined }, { faults: [] }]) expect(withSilent({ ...reported, ...other }, ['B'], String).faultTolerance).toBe(faultTolerance)
+    // The texts may have any wording.
+    expect(withSilent({ ...reported, faults: [] }, ['B'], String).faultTolerance).toBe(faultTolerance)
   })
 })

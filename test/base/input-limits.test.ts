@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TooLargeError } from '../../src/errors.js'
 import { JsonSource, MAX_DEPTH } from '../../src/base/json-source.js'
-import { decodeKvCommand, encodeKvCommand } from '../../src/machine/index.js'
+import { decodeKvCommand, encodeKvCommand } from '../../src/kv/index.js'
 import { MAX_TXN_OPS } from '../../src/kv/commands/txn-codec.js'
 import { checkReport } from '../../src/recovery/offline/migration/report.js'
 import { decodeStored, encodeStored } from '../../src/recipes/config/config-rows.js'
@@ -58,11 +58,11 @@ describe('an imported entry', () => {
   })
 })
 
-it.each(['utf8', 'utf16le'] as const)('names the line of a mistake far into a file in %s', encoding => {
+it.each(['utf8', 'utf16le'] as const)('names the line of a mistake far into a file in %s', async encoding => {
   const text = `\ufeff${'grün €\n'.repeat(50_000)}`
-  expect(decodeText(Buffer.from(text, encoding)) === text.slice(1)).toBe(true)
+  expect(await decodeText(Buffer.from(text, encoding)) === text.slice(1)).toBe(true)
   const bytes = Buffer.concat([Buffer.from(text, encoding), Uint8Array.of(0xdc, 0xdc), Buffer.from('\n\n', encoding)])
-  expect(() => decodeText(bytes)).toThrow('Line 50001 is not')
+  await expect(decodeText(bytes)).rejects.toThrow('Line 50001 is not')
 })
 
 describe('a list of operations', () => {
@@ -87,15 +87,12 @@ it('stops checking a migration report at its first mistake', () => {
 
 describe('a stored JSON value', () => {
   it('is read at any depth, and refused with the reason if it is too deep to write', () => {
-    const value = parseJson(Buffer.from(nested(500_000)), 'It', 'exact')
-    expect(() => formatJson(value, 'It', 'exact')).toThrow('nested too deeply')
-    // Without a replacer, `JSON.stringify` needs no stack from Node 25 on.
-    if (Number.parseInt(process.versions.node) >= 25) expect(formatJson(value, 'It', 'lenient') === nested(500_000)).toBe(true)
-    else expect(() => formatJson(value, 'It', 'lenient')).toThrow('nested too deeply')
+    const value = parseJson(Buffer.from(nested(500_000)), 'It')
+    expect(() => formatJson(value, 'It')).toThrow('nested too deeply')
   })
 
   it('may have millions of escapes beside a long number', () => {
-    const [text, number] = parseJson(Buffer.from(`["${'\\"'.repeat(3_500_000)}",1234567890123456]`), 'It', 'exact') as [string, number]
+    const [text, number] = parseJson(Buffer.from(`["${'\\"'.repeat(3_500_000)}",1234567890123456]`), 'It') as [string, number]
     expect([text.length, number]).toEqual([3_500_000, 1234567890123456])
   })
 

@@ -66,9 +66,9 @@ describe('an argument of another realm', () => {
   })
 
   it('may be JSON, unless JSON would change it', () => {
-    expect(formatJson(foreign('{ a: [new (class { b = 1 })()] }'), 'The value', 'exact')).toBe('{"a":[{"b":1}]}')
-    expect(() => formatJson(foreign('new Map()'), 'The value', 'exact')).toThrow('an instance of Map')
-    expect(() => formatJson(foreign('{ toJSON: function again () { return again() } }'), 'The value', 'lenient')).toThrow('nested too deeply')
+    expect(formatJson(foreign('{ a: [new (class { b = 1 })()] }'), 'The value')).toBe('{"a":[{"b":1}]}')
+    expect(() => formatJson(foreign('new Map()'), 'The value')).toThrow('an instance of Map')
+    expect(() => formatJson(foreign('{ toJSON: function again () { return again() } }'), 'The value')).toThrow('nested too deeply')
   })
 })
 

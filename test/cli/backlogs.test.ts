@@ -21,12 +21,7 @@ async function backlogsOf (queues: number) {
   return { names: found.backlogs?.map(({ queue }) => queue), unread: found.unreadQueues, queries: ask.mock.calls.length }
 }
 
-it.each(['served', 'unknown'] as const)('names the oldest backlogs first, and paused queues last: the request is %s', async calls => {
-  world.group.calls = calls
-  // An older leader still tells the age of one queue.
-  const answer = world.group.answer.bind(world.group)
-  vi.spyOn(world.group, 'answer').mockImplementation(async (query, signal) =>
-    query.type === 'unattended' ? await world.group.queues.waitsOf((query as { queue: string }).queue) : await answer(query, signal))
+it('names the oldest backlogs first, and paused queues last', async () => {
   expect(await backlogsOf(4)).toMatchObject({ names: ['z', 'y', 'q0', 'paused'], unread: undefined })
 })
 

@@ -80,7 +80,7 @@ it.each([
 
 it('refuses keys, tokens and secrets that are missing or no text', async () => {
   await expect(ringOf(`${key}\n\n# old\n`)).rejects.toThrow('invalid key in line 3')
-  await expect(ringOf(Buffer.alloc(32, 0x9c))).rejects.toThrow('is not UTF-8 or UTF-16 text')
+  await expect(ringOf(Buffer.alloc(32, 0x9c))).rejects.toThrow('Line 1 is not UTF-8')
   await expect(tokenOf('\r\n')).rejects.toThrow(/is empty: copy the operator token.*delete the file/)
   await expect(httpOf('--secret-file', await file('\n'))).rejects.toThrow('is empty')
   await expect(httpOf('--secret-file', await file(Buffer.from(`${key}\xfc`, 'latin1')))).rejects.toThrow('Line 1 is not UTF-8')
@@ -109,8 +109,10 @@ it.each([
   ['a list of more than', `{"then":[${'{},'.repeat(100_000)}`]
 ])('refuses a transaction before it is parsed: %s', async (message, text) => { await expect(txnOf(await file(text))).rejects.toThrow(message) })
 
-it('refuses the token of a binary file, and says how to write the one that a node has', async () => {
-  await expect(tokenOf(Buffer.from(`${key}\xfc`, 'latin1'))).rejects.toThrow(/is not UTF-8.*U\+FFFD/)
+it('refuses a token file that is binary, or UTF-16 without a byte order mark', async () => {
+  for (const bytes of [Buffer.from(`${key}\xfc`, 'latin1'), Buffer.from(key, 'utf16le')]) {
+    await expect(tokenOf(bytes)).rejects.toThrow('save the file as UTF-8')
+  }
   expect(await tokenOf(Buffer.from(`${key}\ufffd`))).toBe(`${key}\ufffd`)
 })
 

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { scopeAdvice } from '../../src/access/scopes.js'
-import { fitAdvice } from '../../src/api/advice.js'
 import { escapeLine } from '../../src/base/escape-line.js'
 import { openToOthers } from '../../src/base/owner-only.js'
 import { shell } from '../../src/base/shell.js'
@@ -26,7 +25,7 @@ describe.skipIf(process.platform === 'win32')('advice that is pasted into a shel
 
   /** Runs a line as the command line prints it. Returns the arguments that `raftmesh` has got. */
   function paste (line: string, program = 'sh'): string[] {
-    const script = `raftmesh () { printf '%s\\0' "$@"; }\n${escapeLine(fitAdvice(line, 'cli'))}`
+    const script = `raftmesh () { printf '%s\\0' "$@"; }\n${escapeLine(line)}`
     const { stdout } = spawnSync(program, ['-c', script], { cwd: folder, encoding: 'utf8' })
     expect(readdirSync(folder), line).not.toContain('ran')
     return stdout.split('\0').slice(0, -1)
@@ -59,8 +58,7 @@ describe.skipIf(process.platform === 'win32')('advice that is pasted into a shel
       world.close()
     }
     expect(parsePasted(shell`raftmesh status --data ${name} --json`).text('data')).toBe(name)
-    if (/\p{Cc}/u.test(name)) return
-    const [, scope] = fitAdvice(scopeAdvice([Buffer.from(name)]), 'cli').split('allows this is ')
+    const scope = /(?<= \} \()--prefix.*(?=\)$)/s.exec(scopeAdvice([Buffer.from(name)]))?.[0]
     expect(parsePasted(`raftmesh role ${NS} PEER read ${scope}`).text('prefix')).toBe(name)
   })
 

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import { rm } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
@@ -16,11 +17,11 @@ export const LAST_COMMAND_SET = 14
 /** The release that wrote the fixtures of format 5. */
 export const FORMAT_5_RELEASE = '078fb78'
 
-/** Version 0.2.0, with command set 10. A test lets it write data. */
+/** Version 0.2.0, with command set 10. Tests let it write data, and meet a node of today. */
 export const SET_10_RELEASE = 'b6c138e'
 
-/** The last commit with format 2 of the data directory, or the commit or tag in `UPGRADE_FROM`. */
-export const OLDER_COMMIT = process.env.UPGRADE_FROM ?? '39b0141'
+/** The last commit with format 2 of the data directory. */
+export const OLDER_COMMIT = '39b0141'
 
 /** The variable that can name a built checkout, for each release that tests run. */
 const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
@@ -88,6 +89,11 @@ export async function builtCheckout (commit: string): Promise<string> {
     await run('npm', ['ci', '--include=dev', '--prefer-offline', '--no-audit'], options)
     await run('npm', ['run', 'build'], options)
   })
+}
+
+/** Imports an entry point of a built checkout, such as `raftmesh/gateway`. */
+export async function importEntry<Module> (checkout: string, name: string): Promise<Module> {
+  return await import(pathToFileURL(createRequire(join(checkout, 'package.json')).resolve(name)).href) as Module
 }
 
 /** Imports a module of a built checkout, such as `index.js`. */

@@ -2,10 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { importBuilt } from './old-version.js'
+import { importEntry } from './old-version.js'
 import type { Raftmesh } from './old-version.js'
 import type * as gateway from '../../src/addons/gateway/index.js'
-import type { Endpoint } from '../../src/addons/gateway/endpoint.js'
 
 /** Routes that the gateway adds beside its endpoints. Nothing lists them, so they are tried. */
 const OTHER_ROUTES = ['GET /', 'GET /health', 'GET /ready', 'GET /safe-to-stop', 'GET /openapi.json', 'POST /v1/session', 'DELETE /v1/session']
@@ -32,9 +31,8 @@ async function twoMinutesLater<T> (run: () => Promise<T>): Promise<T> {
 
 /** Runs a node of a built checkout, and returns what its gateway offers. */
 export async function readServedApi (checkout: string): Promise<ServedApi> {
-  const { createNode } = await importBuilt<Raftmesh>(checkout, 'index.js')
-  const { serveHttp } = await importBuilt<typeof gateway>(checkout, 'gateway/index.js')
-  const { endpoints } = await importBuilt<{ endpoints: Endpoint[] }>(checkout, 'gateway/endpoints/index.js')
+  const { createNode } = await importEntry<Raftmesh>(checkout, 'raftmesh')
+  const { serveHttp } = await importEntry<typeof gateway>(checkout, 'raftmesh/gateway')
   const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-api-'))
   try {
     await using node = await createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'] })
@@ -55,7 +53,7 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
     }
     const deadline = Date.now() + 10_000
     while (Date.now() < deadline && !(await request('GET /metrics')).text.includes('raft_cron_last_run_seconds{')) await setTimeout(20)
-    const routes = endpoints.flatMap(({ method, aliases = [] }) => aliases.map(path => `${method} ${path}`))
+    const routes: string[] = []
     for (const route of OTHER_ROUTES) if ((await request(route)).status !== 404) routes.push(route)
     return {
       openapi: JSON.parse((await request('GET /openapi.json')).text) as object,

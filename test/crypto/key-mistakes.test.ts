@@ -7,10 +7,10 @@ const key = generateEncryptionKey()
 const promise = Promise.resolve(key)
 
 it.each([
-  [undefined, TypeError, 'is set'], [null, TypeError, 'is set'], [promise, EncryptionKeyError, 'await it'], [[key], EncryptionKeyError, 'pass one key']
-])('a ring says what to do about a value that is no key: %#', (value, type, remedy) => {
+  [undefined, 'is set'], [null, 'is set'], [promise, 'await it'], [[key], 'pass one key']
+])('a ring says what to do about a value that is no key: %#', (value, remedy) => {
   for (const call of [() => new KeyRing(key).add(value as never), () => new KeyRing({ keys: [key, value as never] })]) {
-    expect(call).toThrow(type)
+    expect(call).toThrow(EncryptionKeyError)
     expect(call).toThrow(remedy)
   }
 })

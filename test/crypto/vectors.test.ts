@@ -58,7 +58,7 @@ function onStream (use: string, text: Uint8Array, place: Uint8Array, sequence: n
   }
 }
 
-const command = encodeFrame(CommandFrame.codec(), {
+const command = encodeFrame(CommandFrame, {
   requests: [{ id: 1, namespace, forwarded: false, timeoutMs: 5_000, get: { key: Buffer.from('k'), consistency: 'LINEARIZABLE' as never } }], responses: [],
   cancels: []
 })

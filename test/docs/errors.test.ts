@@ -29,7 +29,7 @@ it('the table of warnings has the codes in the sources', () => {
 })
 
 it('the table of phases has those that formation and members report', () => {
-  const files = readdirSync(`${root}src`, { recursive: true, encoding: 'utf8' }).filter(name => /^(formation|node.member).*\.ts$/.test(name))
+  const files = readdirSync(`${root}src`, { recursive: true, encoding: 'utf8' }).filter(name => /^(formation|member).*\.ts$/.test(name))
   const sources = files.map(name => readFileSync(`${root}src/${name}`, 'utf8')).join('\n')
   const ofFormation = /type FormationPhase = (.*)/.exec(sources)?.[1].match(/\w+/g) ?? []
   const ofMembers = [...sources.matchAll(/(?:report|formation\.emit)\((?:\{ phase: )?'(\w+)',/g)].map(([, phase]) => phase)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { MAX_WAITING as MAX_WAITING_IN_HANDLE } from '../../src/requests/handle/backlog.js'
-import { MAX_THROTTLED_CALLS } from '../../src/node/member/requests/throttle.js'
+import { MAX_QUEUED_CALLS } from '../../src/requests/member/leader-queue.js'
 import { MAX_HEADER, MAX_MANIFEST } from '../../src/backup/backup-file.js'
 import { JSON_FILE, MAX_CREDENTIAL_BYTES } from '../../src/cli/input-file.js'
 import { BODY_SHAPE } from '../../src/addons/gateway/body.js'
@@ -57,7 +57,7 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['rows in a page', PAGE, MAX_PAGE],
   ['uncommitted', defaultLimits.uncommitted],
   ['calls that', MAX_WAITING_IN_HANDLE.calls, MAX_WAITING_IN_HANDLE.bytes],
-  ['commands that wait at a leader', MAX_THROTTLED_CALLS],
+  ['commands that wait at a leader', MAX_QUEUED_CALLS],
   ['name of a namespace', MAX_NAMESPACE_BYTES],
   ['bytes and keys of a namespace'],
 

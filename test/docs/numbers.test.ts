@@ -51,7 +51,7 @@ describe('the numbers in the manual are those of the code', () => {
       'Raft messages': `${MAJOR}.${MINOR}`,
       'data directory': constantIn('src/storage/node/node-store.ts', 'FORMAT'),
       'command set': String(COMMAND_SET),
-      'snapshots': constantIn('src/machine/kv/store/kv-snapshot.ts', 'VERSION'),
+      'snapshots': constantIn('src/kv/store/kv-snapshot.ts', 'VERSION'),
       'backups': constantIn('src/backup/backup-file.ts', 'VERSION')
     })
   })
@@ -66,7 +66,7 @@ describe('the numbers in the manual are those of the code', () => {
     const { listen, host, port, ...defaults } = defaultsIn(page('reference/options.md'), 'option')
     const client = resolveClientOptions()
     expect(listen?.at(-1)).toBe(0)
-    expect(readFileSync(`${root}src/gateway/server.ts`, 'utf8')).toContain(`host = '127.0.0.1', port = ${port?.[0]},`)
+    expect(readFileSync(`${root}src/addons/gateway/server.ts`, 'utf8')).toContain(`host = '127.0.0.1', port = ${port?.[0]},`)
     expect(host).toEqual(numbersIn('127.0.0.1'))
     expect(defaults).toEqual({
       advertise: [resolveInit().advertise],
@@ -75,8 +75,8 @@ describe('the numbers in the manual are those of the code', () => {
       'relay.maxReservations': [resolveRelay(true)?.maxReservations],
       bootstrap: [bootstrap.timeout, bootstrap.threshold],
       diskReserve: [DEFAULT_RESERVE],
-      grace: [Number(constantIn('src/node/service/end-work.ts', 'GRACE_MS'))],
-      maxAge: [Number(constantIn('src/handle/kv-operations.ts', 'DEFAULT_MAX_AGE'))],
+      grace: [Number(constantIn('src/node/stop/end-work.ts', 'GRACE_MS'))],
+      maxAge: [Number(constantIn('src/requests/handle/kv-operations.ts', 'DEFAULT_MAX_AGE'))],
       maxVoters: [join.maxVoters],
       minVoters: [join.minVoters],
       replaceAfter: [join.replaceMs],

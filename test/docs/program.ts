@@ -14,7 +14,7 @@ export function program (files: Readonly<Record<string, string>>, settings: obje
   const { config } = ts.readConfigFile(`${root}tsconfig.json`, path => ts.sys.readFile(path)) as { config: { compilerOptions: object } }
   const { options } = ts.convertCompilerOptionsFromJson({
     ...config.compilerOptions, noUnusedLocals: false, noUnusedParameters: false, sourceMap: false, declaration: false, ...settings,
-    paths: { 'raftmesh': [`${root}src/index.ts`], 'raftmesh/*': [`${root}src/*/index.ts`] }
+    paths: { 'raftmesh': [`${root}src/index.ts`], 'raftmesh/*': [`${root}src/*/index.ts`, `${root}src/addons/*/index.ts`] }
   }, root)
   const host = ts.createCompilerHost(options)
   const { getSourceFile, fileExists, readFile } = host

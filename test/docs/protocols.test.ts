@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { hex } from '../../src/base/bytes.js'
 import { EncryptionKey } from '../../src/crypto/index.js'
 import { errorFromWire } from '../../src/errors.js'
-import { decodeKvCommand, decodeKvResult, encodeKvCommand } from '../../src/machine/index.js'
+import { decodeKvCommand, decodeKvResult, encodeKvCommand } from '../../src/kv/index.js'
 import { encodeKvResult } from '../../src/kv/definitions/kv-result.js'
 import { readRecord, signRecord } from '../../src/mesh/peers/peer-record.js'
 import { CommandSeal } from '../../src/wire/command/command-seal.js'
@@ -14,7 +14,7 @@ import { CommandFrame } from '../../src/wire/command/pb/command.js'
 import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, joinFrames } from '../../src/wire/stream/frames.js'
 import { encodeFrame } from '../../src/wire/stream/writer.js'
 import { namesIn, page, rowsOf } from './tables.js'
-import type { KvResult } from '../../src/machine/index.js'
+import type { KvResult } from '../../src/kv/index.js'
 
 const protocols = page('reference/protocols.md')
 
@@ -25,7 +25,7 @@ function jsonUnder<T> (markdown: string, heading: string): T {
 }
 
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'))
-const onStream = (frame: CommandFrame): string => hex(joinFrames([encodeFrame(CommandFrame.codec(), frame)]))
+const onStream = (frame: CommandFrame): string => hex(joinFrames([encodeFrame(CommandFrame, frame)]))
 
 function fromStream (text: string): CommandFrame {
   const frames = [...new FrameDecoder(DEFAULT_MAX_FRAME_BYTES).decode(bytesOf(text))]

@@ -1,6 +1,5 @@
 import { builtinModules } from 'node:module'
 import { describe, expect, it } from 'vitest'
-import * as deprecated from '../../src/deprecated.js'
 import * as errors from '../../src/errors.js'
 import * as raftmesh from '../../src/index.js'
 
@@ -17,8 +16,8 @@ describe('the names that the package exports', () => {
       for (const exported of Object.keys(await import(specifier) as object)) taken.set(exported, specifier)
     }
     expect(taken.get('once')).toBe('node:events')
-    const recommended = Object.keys(raftmesh).filter(name => !(name in deprecated) && !knownConflicts.has(name))
-    expect(recommended.filter(name => taken.has(name) || name in globalThis)).toEqual([])
+    const names = Object.keys(raftmesh).filter(name => !knownConflicts.has(name))
+    expect(names.filter(name => taken.has(name) || name in globalThis)).toEqual([])
   })
 
   it('include all errors that it throws', () => {

@@ -2,8 +2,8 @@ import ts from 'typescript'
 import { describe, expect, it } from 'vitest'
 import { checkedEntries, program, root } from './program.js'
 
-/** Internal types that users only pass on, and never need to name: the parts of a node's store, and the context of recipes. */
-const opaque = new Set(['JournaledStore', 'OrderedDatastore', 'RootLevel', 'RecipeContext'])
+/** Internal types that users only pass on, and never need to name: the datastore of a node, and the context of recipes. */
+const opaque = new Set(['OrderedDatastore', 'RecipeContext'])
 
 const whole = program({})
 const checker = whole.getTypeChecker()
@@ -22,7 +22,9 @@ function exportedSymbols (): Set<ts.Symbol> {
 /** Calls `visit` for each node of the declarations that a user of the package can see. */
 function visitPublic (exported: Iterable<ts.Symbol>, visit: (node: ts.Node) => void): void {
   const look = (node: ts.Node): void => {
-    if (ts.isBlock(node)) return
+    if (ts.isBlock(node) || ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal')) return
+    // The declarations lack the implementation of an overloaded function.
+    if (ts.isFunctionDeclaration(node) && checker.isImplementationOfOverload(node) === true) return
     if (ts.canHaveModifiers(node) && ts.getCombinedModifierFlags(node as unknown as ts.Declaration) & (ts.ModifierFlags.Private | ts.ModifierFlags.Protected)) return
     if ('name' in node && ts.isPrivateIdentifier(node.name as ts.Node)) return
     visit(node)

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../src/kv/index.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { memberId } from '../../src/wire/link/member-id.js'
 import { keysIn } from '../machine/support.js'

@@ -10,6 +10,7 @@ import type { StoreOp } from '../../src/storage/index.js'
 import type { NetworkHandler } from '../../src/wire/link/types.js'
 
 const three = ['a', 'b', 'c']
+const five = [...three, 'd', 'e']
 const handlerOf = ({ node }: Member): NetworkHandler => node.network.handler as NetworkHandler
 const tooNew = ({ handle }: Member): Configuration => ({ ...handle.status().configuration, commandSet: COMMAND_SET + 1 })
 
@@ -23,6 +24,53 @@ describe('the command set of a group', () => {
     await expect(handle.changeMembers([], { commandSet: 1 })).rejects.toThrow('never falls')
     const again = await world.add(node.peer, world.crash(node.peer)).open('/raft/a', three)
     expect(again.handle.status().configuration.commandSet).toBe(COMMAND_SET)
+  })
+
+  describe('that is below the least one', () => {
+    const leastCommandSet = COMMAND_SET - 1
+
+    /** Restarts these members. The list gets the committed set at each announcement of a leader. */
+    async function reopened (world: World, announced: unknown[], peers = ['a', 'b']): Promise<void> {
+      for (const peer of peers) {
+        const { handle } = await world.add(peer, world.crash(peer)).open('/raft/a', [], { leastCommandSet })
+        handle.addEventListener('leader', ({ detail: { role } }) => {
+          if (role === 'leader') announced.push(handle.status().committedConfiguration.commandSet)
+        })
+      }
+    }
+
+    it('is raised to that before a leader is announced, also without one of the voters', async () => {
+      const [world, announced] = [await World.group(three), []]
+      world.crash('c')
+      await reopened(world, announced)
+      await world.leader()
+      expect(announced).toEqual([leastCommandSet])
+    })
+
+    it('is raised after a transfer of leadership has failed', async () => {
+      const [world, announced] = [await World.group(three), []]
+      const { self: dead } = world.node('c').member().handle
+      world.crash('c')
+      await reopened(world, announced)
+      const handles = ['a', 'b'].map(peer => world.node(peer).member().handle)
+      const handle = await world.until(() => handles.find(handle => handle.status().role === 'leader'))
+      expect(handle.status().configuration.commandSet).toBeUndefined()
+      await expect(world.settle(handle.transfer(dead))).rejects.toThrow()
+      await world.leader()
+      expect(announced).toEqual([leastCommandSet])
+    })
+
+    it('is raised after a joint configuration that a leader has left behind', async () => {
+      const [world, announced] = [await World.group(five), []]
+      const [{ handle, node }, followers] = [await world.leader(), world.followers()]
+      void Promise.allSettled([handle.changeMembers(followers.slice(2).map(({ handle }) => ({ op: 'add-learner', member: handle.self })))])
+      await world.until(() => followers.every(({ handle: own }) => own.status().storedIndex >= handle.status().configurationIndex))
+      world.crash(node.peer)
+      await reopened(world, announced, followers.map(({ node }) => node.peer))
+      expect(world.node(followers[0].node.peer).member().handle.status().configuration.outgoing).toHaveLength(5)
+      await world.leader()
+      expect(announced).toEqual([leastCommandSet])
+    })
   })
 
   it('stops a member that is too old before it stores or acknowledges the entry', async () => {

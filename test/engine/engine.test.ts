@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
+import { StoreCorruptError } from '../../src/errors.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { Journal } from './support/machine.js'
 import { clusterId, command, timings, World } from './support/world.js'
@@ -558,44 +558,38 @@ describe('answers', () => {
     expect(successors.sort()).toEqual(['b', 'b', 'c', 'c'])
   })
 
-  it('writes over the limit of uncommitted bytes wait, and are refused as busy when as many bytes wait', async () => {
+  it('a write over the limit of uncommitted bytes is refused as busy', async () => {
     const world = await World.group(three, { limits: { maxUncommittedBytes: 1_100 } })
     const leader = await world.leader()
-    const results = await world.settle(Promise.allSettled([300, 300, 300, 300, 20].map(async size => await leader.handle.propose([new Uint8Array(size)]))))
-    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'fulfilled', 'rejected'])
-    expect(results[4]).toMatchObject({ reason: { name: 'BusyError', outcome: 'refused' } })
+    const results = await world.settle(Promise.allSettled([300, 300, 300, 300].map(async size => await leader.handle.propose([new Uint8Array(size)]))))
+    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'rejected'])
+    expect(results[3]).toMatchObject({ reason: { name: 'BusyError', outcome: 'refused' } })
   })
 
-  it('a write as large as the limit of uncommitted bytes is not starved by small ones', async () => {
-    const world = await World.group(three, { limits: { maxUncommittedBytes: 2_000 } })
+  it('a write with a note is appended only in the term of that note', async () => {
+    const world = await World.group(three)
     const { handle } = await world.leader()
-    const writes: Array<Promise<Array<{ index: number }>>> = []
-    for (const size of [10, 10, 1_900, 10, 10]) {
-      writes.push(handle.propose([new Uint8Array(size)]))
-      await world.pass(1)
-    }
-    const indexes = (await world.settle(Promise.all(writes))).map(([{ index }]) => index)
-    expect(indexes).toEqual(indexes.map((_, i) => indexes[0] + i))
+    const { term, lastIndex } = handle.status()
+    const bytes = Uint8Array.of(1)
+    await expect(handle.propose([bytes], { note: { bytes, term: term - 1 } })).rejects.toMatchObject({ name: 'NotLeaderError', outcome: 'refused' })
+    expect(await world.settle(handle.propose([bytes], { note: { bytes, term } }))).toMatchObject([{ index: lastIndex + 1 }])
   })
 
-  it('a burst that cannot be applied in time is refused, and its refused writes never reach the log', async () => {
-    const world = await World.group(['a'])
-    const { handle, journal } = await world.leader()
-    const gate = defer()
-    journal.gate = async () => { await gate.promise }
-    const before = handle.status().lastIndex
-    const burst = Promise.allSettled(Array.from({ length: 10 }, async () => await handle.propose([new Uint8Array(1_000_000)], { waitMs: 100 })))
-    await world.pass(500)
-    gate.resolve()
-    const ends = (await world.settle(burst)).map(end => end.status === 'fulfilled' ? 'done' : (end.reason as Error).name)
-    expect(ends).toEqual([...Array<string>(4).fill('done'), ...Array<string>(6).fill('BusyError')])
-    expect(handle.status().lastIndex).toBe(before + 4)
+  it('writes that wait for the next turn are refused if the group ends', async () => {
+    const world = await World.group(three)
+    const { handle } = await world.leader()
+    const write = async (): Promise<unknown> => await new Promise(resolve => {
+      handle.inNextTurn(() => { handle.propose([Uint8Array.of(1)]).then(resolve, resolve) })
+    })
+    const before = write()
+    handle.stopDamaged(new StoreCorruptError('damaged'))
+    expect(await world.settle(Promise.all([before, write()]))).toMatchObject(Array(2).fill({ name: 'ClosedError', outcome: 'refused' }))
   })
 
   it('a write is refused as busy while too many bytes of committed writes are not applied yet', async () => {
     const world = await World.group(['a'], { limits: { maxApplyLagBytes: 1_000 } })
     const { handle, journal } = await world.leader()
-    const gate = defer()
+    const gate = Promise.withResolvers<void>()
     journal.gate = async () => { await gate.promise }
     const writes = [600, 600].map(async size => await handle.propose([new Uint8Array(size)]))
     await world.pass(100)
@@ -611,7 +605,7 @@ describe('a follower', () => {
     const world = await World.group(three, { limits: { maxApplyLagBytes: 10_000, maxAppendBytes: 2_000 } })
     await world.leader()
     const [slow] = world.followers()
-    const gate = defer()
+    const gate = Promise.withResolvers<void>()
     slow.journal.gate = async () => { await gate.promise }
     for (let i = 0; i < 50; i++) await world.propose(`${i} ${'x'.repeat(1_000)}`)
     await world.pass(5_000)
@@ -629,7 +623,7 @@ describe('a leader that applies slowly', () => {
     const world = await World.group(three)
     const applied = await world.propose('first')
     const { handle, journal } = await world.leader()
-    const gate = defer()
+    const gate = Promise.withResolvers<void>()
     journal.gate = async () => { await gate.promise }
     const written = handle.propose([Uint8Array.of(1), Uint8Array.of(2)])
     await world.until(() => handle.status().commit === applied + 2)

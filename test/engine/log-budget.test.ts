@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../src/kv/index.js'
 import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { command, noSnapshots, World } from './support/world.js'
 import type { MemoryOrderedStore } from '../../src/storage/index.js'

@@ -1,8 +1,7 @@
 /** The choice between the log and a snapshot, for members of the built-in KV. */
 import { randomBytes } from 'node:crypto'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
-import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../src/kv/index.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { command, World } from './support/world.js'
@@ -72,7 +71,7 @@ describe('a new member', () => {
   it('does not wait for the transfers to two others', async () => {
     const { world, leader } = await lone()
     await write(world, MANY)
-    const [receivers, allReceive] = [new Set<string>(), defer()]
+    const [receivers, allReceive] = [new Set<string>(), Promise.withResolvers<void>()]
     world.wire.onChunk = async (_chunk, to) => {
       if (receivers.add(to).size === 3) allReceive.resolve()
       await allReceive.promise
@@ -98,7 +97,7 @@ describe('a new member', () => {
   it('gets no snapshot if it was removed while it waited for one', async () => {
     const { world, leader } = await lone()
     await write(world, MANY)
-    const [held, snapshot] = [defer(), leader.machine.snapshot.bind(leader.machine)]
+    const [held, snapshot] = [Promise.withResolvers<void>(), leader.machine.snapshot.bind(leader.machine)]
     const build = vi.spyOn(leader.machine, 'snapshot').mockImplementation(async () => await held.promise.then(snapshot))
     const [removed, kept] = await begin(world, leader, 'b', 'c')
     await world.until(() => build.mock.calls.length > 0)
@@ -163,7 +162,7 @@ describe('a new member', () => {
     const machine = new KvMachine({ store: leader.node.store, namespace: '/raft/b', clock: world.clock })
     const other = await leader.node.open('/raft/b', ['a'], { hosted: machine })
     await world.until(() => machine.appliedIndex > 1)
-    const [held, snapshot] = [defer(), machine.snapshot.bind(machine)]
+    const [held, snapshot] = [Promise.withResolvers<void>(), machine.snapshot.bind(machine)]
     vi.spyOn(machine, 'snapshot').mockImplementation(async () => await held.promise.then(snapshot))
     const built = other.handle.snapshot()
     await world.pass(ms)
@@ -181,7 +180,7 @@ describe('a new member', () => {
     await world.settle(other.handle.propose(Array.from({ length: MANY }, () => encodeKvCommand({ type: 'put', key: command('key'), value: randomBytes(8) }))))
     // The wait for a build would count as time of the transfers.
     await world.settle(other.handle.snapshot())
-    const [held, receivers] = [defer(), new Set<string>()]
+    const [held, receivers] = [Promise.withResolvers<void>(), new Set<string>()]
     world.wire.onChunk = async (_chunk, to) => {
       receivers.add(to)
       await held.promise

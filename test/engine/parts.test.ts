@@ -7,7 +7,6 @@ import { Inbox } from '../../src/engine/group/inbox.js'
 import { tickPlan } from '../../src/engine/loop/options.js'
 import { Peers } from '../../src/engine/loop/peers.js'
 import { Ticker } from '../../src/engine/loop/ticker.js'
-import { defer } from '../../src/base/async/deferred.js'
 import { collectGarbage } from '../support/collect-garbage.js'
 import { entry } from './support/proposals.js'
 import { SimClock } from './support/sim-clock.js'
@@ -339,7 +338,7 @@ describe('the apply queue', () => {
   })
 
   it('runs one asynchronous apply at a time, and delays callbacks that need a stable state', async () => {
-    const gate = defer<Uint8Array[]>()
+    const gate = Promise.withResolvers<Uint8Array[]>()
     const { queue, pages, mores } = made(async () => await gate.promise)
     queue.push(range(1, 1))
     queue.run({ isOver: false })
@@ -383,7 +382,7 @@ describe('the apply queue', () => {
     const short = made(() => [])
     short.queue.push(range(1, 1))
     expect(() => { short.queue.run({ isOver: false }) }).toThrow('0 results for 1 entries')
-    const gate = defer<Uint8Array[]>()
+    const gate = Promise.withResolvers<Uint8Array[]>()
     const stopped = made(async () => await gate.promise)
     stopped.queue.push(range(1, 1))
     stopped.queue.run({ isOver: false })

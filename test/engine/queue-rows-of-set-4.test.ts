@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { NEEDED_SETS } from '../../src/base/command-set.js'
-import { decodeKvResult, encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { decodeKvResult, encodeKvCommand, KvMachine } from '../../src/kv/index.js'
 import { encodeExtras, encodeLimits, encodeNotes, NO_NOTES } from '../../src/kv/rules/queue-extras.js'
 import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../../src/kv/commands/queue-options.js'
 import { queueKeys } from '../../src/kv/rules/queue-rows.js'
@@ -8,7 +8,7 @@ import { openGroupStorage } from '../../src/storage/index.js'
 import { stateOf } from '../machine/support.js'
 import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { command, World } from './support/world.js'
-import type { KvCommand, KvResult } from '../../src/machine/index.js'
+import type { KvCommand, KvResult } from '../../src/kv/index.js'
 import type { Member, Node } from './support/world.js'
 
 beforeAll(useZlibAtOnce)

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
-import { encodeKvCommand, KvMachine, MachineAdapter } from '../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../src/kv/index.js'
 import { keysIn } from '../machine/support.js'
 import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { Journal } from './support/machine.js'
 import { command, noSnapshots, timings, World } from './support/world.js'
+import { MachineAdapter } from '../../src/machine/machine-adapter.js'
 import type { Member } from './support/world.js'
 
 beforeAll(useZlibAtOnce)
@@ -301,7 +301,7 @@ describe('a member that is too far behind', () => {
     await world.settle(next.handle.snapshot())
     const { handler } = away.node.network
     if (handler === undefined) throw new Error('no handler')
-    const [reached, elected] = [defer(), defer()]
+    const [reached, elected] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const wait = async (): Promise<void> => {
       reached.resolve()
       await elected.promise

@@ -73,8 +73,8 @@ describe('a turn of a group', () => {
   it('handles messages, then proposals and reads, then the tick', () => {
     const { core, group, clock } = made()
     group.tickDue()
-    void group.readIndex(false)
-    void group.propose([new Uint8Array(1)])
+    void group.read('applied')
+    group.inNextTurn(() => { void group.propose([new Uint8Array(1)]) })
     group.accept(frame(heartbeat, heartbeat))
     core.next = nothing
     group.work(clock.now())

@@ -1,11 +1,9 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { TaskLimit } from '../../src/scheduling/task-limit.js'
 import {
   BusyError, EncryptionKeyError, ForeignClusterError, MembershipError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError,
   NotLeaderError, ProtocolVersionError, RemovedError, UnavailableError
 } from '../../src/errors.js'
-import { Turns } from '../../src/base/async/turns.js'
 import { Joiner } from '../../src/formation/joiner.js'
 import { withHint } from '../../src/wire/command/hints.js'
 import { ManualClock, quiet } from './clock.js'
@@ -37,7 +35,8 @@ let readIndex: () => Promise<number>
 let stranded: string | undefined
 let refusal: string | undefined
 let inquiries: TaskLimit
-let joinings: Turns
+let openings: { hasBacklog: boolean }
+let joinings: TaskLimit
 
 beforeEach(() => {
   clock = new ManualClock()
@@ -54,19 +53,21 @@ beforeEach(() => {
   wish = { isWanted: false }
   stranded = refusal = undefined
   inquiries = new TaskLimit(1)
-  joinings = new Turns(clock, 1, 3_000)
+  openings = { hasBacklog: false }
+  joinings = new TaskLimit(1, { longestTurn: { clock, ms: 3_000 } })
   answer = async () => ({})
   members = async () => ({ clusterId: CLUSTER, members: [], configurationIndex: 0, pending: false, term: 2 })
 })
 
 function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joiner: Joiner, abort: AbortController, result: Promise<string> } {
-  const result = defer<string>()
+  const result = Promise.withResolvers<string>()
   const joiner = new Joiner({
     clock,
     random: generator(5),
     namespace: '/raft/x',
     clusterId: CLUSTER,
     inquiries,
+    openings,
     joinings,
     group: {
       self: 'X.1', status: () => statusOf(shape), trustedPeers: () => new Set(shape.voters?.map(voter => voter.split('.')[0])),
@@ -133,13 +134,10 @@ describe('the refusal that a joiner reports', () => {
     expect(refusal).toBeUndefined()
   })
 
-  it.each([
-    withHint(new MembershipError('any text'), 'sign-again'),
-    new MembershipError('B signed its join request at configuration 1, but the current one is 3: sign a new request')
-  ])('is absent if only another node was quicker: %s', async error => {
+  it('is absent if only another node was quicker', async () => {
     peers = ['A']
     members = listing('A')
-    answer = failing(error)
+    answer = failing(withHint(new MembershipError('any text'), 'sign-again'))
     start()
     await nextRounds()
     expect([refusal, told.length]).toEqual([undefined, 1])
@@ -671,8 +669,20 @@ describe('a Joiner without a leader', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
+  it('asks nobody for its leader while this node is still opening its namespaces', async () => {
+    openings.hasBacklog = true
+    const { joiner } = start()
+    joiner.noteHosts(['fresh'])
+    await clock.advance(60_000)
+    expect([asked, met]).toEqual([[], []])
+    openings.hasBacklog = false
+    await clock.advance(5_000)
+    await joiner.stop()
+    expect(asked).not.toEqual([])
+  })
+
   it.each([['asks', undefined], ['does not ask if it has found a leader', 'A.1']])('waits for the inquiries of other groups, and then %s', async (_, leader) => {
-    const other = defer<void>()
+    const other = Promise.withResolvers<void>()
     const running = inquiries.run(async () => { await other.promise })
     const { joiner } = start()
     await clock.advance(60_000)

@@ -13,14 +13,11 @@ import type { GroupShape } from './group.js'
 let clock: ManualClock
 let group: FakeGroup
 let steward: Steward
-/** Peers that do not know the newest command set. */
-let outdated: string[]
 /** Peers whose disk is stalled. */
 let stalled: Set<string>
 
 beforeEach(() => {
   clock = new ManualClock()
-  outdated = []
   stalled = new Set()
 })
 afterEach(async () => { await steward.close() })
@@ -45,11 +42,7 @@ async function ask (member: string, byHand = false): Promise<void> {
 async function change (wanted: ManualChange[], options: Partial<ManualChangeOptions> = {}): Promise<string | undefined> {
   let outcome: string | undefined
   const pause = async (ms: number): Promise<void> => { await new Promise<void>(resolve => { clock.setTimer(ms, resolve) }) }
-  const requireAppointments = async (): Promise<void> => {
-    if (outdated.length > 0) throw new MembershipError(`too old: ${outdated.join()}`)
-    group.shape = { ...group.shape, commandSet: COMMAND_SET, configurationIndex: group.status().configurationIndex + 1 }
-  }
-  const run = changeByHand({ clock, namespace: '/raft/test', group, steward, requireAppointments, pause }, wanted, { force: false, leaving: false, timeoutMs: 5_000, ...options })
+  const run = changeByHand({ clock, namespace: '/raft/test', group, steward, pause }, wanted, { force: false, leaving: false, timeoutMs: 5_000, ...options })
     .then(() => { outcome = 'done' }, (error: Error) => { outcome = error instanceof MembershipError ? error.message : `${error.name}: ${error.message}` })
   await clock.advance(6_000)
   await run
@@ -298,17 +291,6 @@ describe('a vote that an operator gave', () => {
     group.shape = { ...group.shape, match: {} }
     await silence([])
     expect(await steward.readiness()).toEqual({ ready: true, faultTolerance: 1, why: '' })
-  })
-
-  it('is not recorded while a member is too old: a third voter is added, and a fourth waits for the upgrade', async () => {
-    outdated = ['B']
-    await lead({ voters: ['A.1', 'B.1'], learners: ['C.1', 'D.1'], commandSet: 2 }, { candidates: [] })
-    expect(await change([promote('C')])).toBe('done')
-    expect(await change([promote('D')])).toBe('too old: B')
-    expect([voters().length, appointed()]).toEqual([3, undefined])
-    outdated = []
-    expect(await change([promote('D')], { expectedIndex: group.status().configurationIndex })).toBe('done')
-    expect(voters()).toEqual(FOUR)
   })
 })
 

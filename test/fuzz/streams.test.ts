@@ -93,7 +93,7 @@ describe('a stream of frames', () => {
 describe('a request', () => {
   // The limit of a stream uses this estimate, so it must not be too low.
   const isCounted = (r: Request): void => {
-    const bytes = encodeFrame(CommandFrame.codec(), { requests: [r], responses: [], cancels: [] })
+    const bytes = encodeFrame(CommandFrame, { requests: [r], responses: [], cancels: [] })
     expect(bytes.length).toBeLessThanOrEqual(requestBytes(r) + 2 * r.namespace.length)
   }
 
@@ -103,10 +103,10 @@ describe('a request', () => {
   })
 })
 
-const frameOf = (requests: Request[]): Uint8Array => encodeFrame(CommandFrame.codec(), { requests, responses: [], cancels: [] })
+const frameOf = (requests: Request[]): Uint8Array => encodeFrame(CommandFrame, { requests, responses: [], cancels: [] })
 const requests = fc.uniqueArray(request, { maxLength: 5, selector: ({ id }) => id })
 /** Valid frames, with one possibly damaged frame at the end. */
-const conversation = fc.tuple(fc.array(requests.map(frameOf), { maxLength: 4 }), fc.option(mutated(commandFrame.map(frame => encodeFrame(CommandFrame.codec(), frame)))))
+const conversation = fc.tuple(fc.array(requests.map(frameOf), { maxLength: 4 }), fc.option(mutated(commandFrame.map(frame => encodeFrame(CommandFrame, frame)))))
   .map(([valid, bad]) => joinFrames([encodeCommandHello(), ...valid, ...(bad === null || bad.length === 0 ? [] : [bad])]))
 
 describe('the server side of a command stream', () => {
@@ -155,7 +155,7 @@ describe('the server side of a command stream', () => {
 
 describe('the client side of a command stream', () => {
   const answers = fc.array(fc.array(response.map((r): Response => ({ ...r, id: 1 + r.id % 6 })), { maxLength: 4 }), { maxLength: 4 })
-    .map(list => joinFrames([encodeCommandHello(), ...list.map(responses => encodeFrame(CommandFrame.codec(), { requests: [], responses, cancels: [] }))]))
+    .map(list => joinFrames([encodeCommandHello(), ...list.map(responses => encodeFrame(CommandFrame, { requests: [], responses, cancels: [] }))]))
 
   it('ends each request once, with a response or an error that says whether it was sent', async () => {
     await fc.assert(fc.asyncProperty(fc.oneof(answers, mutated(answers)), cuts, async (bytes, sizes) => {

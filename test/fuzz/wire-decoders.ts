@@ -51,7 +51,7 @@ export const wireDecoders = [
       fc.record({ seq: fc.nat(1 << 24), hash, data: bytesUpTo(300) }).map(encodeChunk), fc.nat(1 << 24).map(encodeAck), fc.nat(1 << 24).map(encodeAccept), fc.constant(encodeDone())
     ),
     decode: decodeLinkFrame,
-    encode: frame => encodeFrame(LinkFrame.codec(), frame),
+    encode: frame => encodeFrame(LinkFrame, frame),
     refuses: [MalformedFrameError],
     sound: frame => frame.batches.every(({ clusterId }) => clusterId.length === 32)
   }),
@@ -60,7 +60,7 @@ export const wireDecoders = [
     protobuf: true,
     valid: hello,
     decode: bytes => decodeHello(decodeLinkFrame(bytes)),
-    encode: ({ major, minor, lane, salt }) => lane === undefined ? encodeFrame(LinkFrame.codec(), { batches: [], hello: { major, minor, lane: 99, salt } }) : encodeHello(lane, major, minor, salt),
+    encode: ({ major, minor, lane, salt }) => lane === undefined ? encodeFrame(LinkFrame, { batches: [], hello: { major, minor, lane: 99, salt } }) : encodeHello(lane, major, minor, salt),
     refuses: [MalformedFrameError]
   }),
   decoder({
@@ -92,9 +92,9 @@ export const wireDecoders = [
   decoder({
     name: 'command-frame',
     protobuf: true,
-    valid: fc.oneof(commandFrame, sealedCommandFrame).map(frame => encodeFrame(CommandFrame.codec(), frame)),
+    valid: fc.oneof(commandFrame, sealedCommandFrame).map(frame => encodeFrame(CommandFrame, frame)),
     decode: decodeCommandFrame,
-    encode: frame => encodeFrame(CommandFrame.codec(), frame),
+    encode: frame => encodeFrame(CommandFrame, frame),
     refuses: [MalformedFrameError],
     sound: ({ requests, responses }) => [...requests, ...responses].every(({ id }) => id > 0)
   }),

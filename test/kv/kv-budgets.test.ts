@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
-import { KvBudgets, KvMachine } from '../../src/machine/index.js'
+import { KvBudgets, KvMachine } from '../../src/kv/index.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { bytes, text } from '../storage/support.js'
 import { entry, kvPut, ManualTimers } from '../machine/support.js'
@@ -37,7 +36,7 @@ describe('the key-value machines of a node', () => {
   })
 
   it('stop applying while the store does not take their changes, and continue afterwards', async () => {
-    const disk = defer()
+    const disk = Promise.withResolvers<void>()
     const machines = await machinesOn(new MemoryOrderedStore({ beforeWrite: async () => { await disk.promise } }), new KvBudgets({ pendingBytes: LIMIT }))
     const writers = machines.map(async machine => { for (let i = 0; i < 200; i++) await write(machine) })
     await new Promise(resolve => setImmediate(resolve))

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { keyAfter } from '../../src/base/bytes.js'
 import { ClosedError, MalformedFrameError, ProtocolVersionError, StoreCorruptError, StorePoisonedError } from '../../src/errors.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
@@ -535,7 +534,7 @@ describe('a key that is deleted while it is pending', () => {
   })
 
   it.each(['stored', 'being stored'])('does not return with an older value that is %s', async state => {
-    const disk = defer()
+    const disk = Promise.withResolvers<void>()
     const store = new MemoryOrderedStore({ beforeWrite: async () => { if (state === 'being stored') await disk.promise } })
     const machine = await open(store)
     await machine.apply([entry(1, kvPut('a', 'old'))])

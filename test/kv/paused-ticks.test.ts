@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
 import { systemClock } from '../../src/base/async/clock.js'
-import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../src/kv/index.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { bytes } from '../storage/support.js'
 import { MemoryKv } from '../machine/memory-view.js'
 import { entry } from '../machine/support.js'
-import type { KvCommand, TxnOp } from '../../src/machine/index.js'
+import type { KvCommand, TxnOp } from '../../src/kv/index.js'
 
 it.each([false, true])('a long tick pauses, and has the same effect as without pauses (quota: %s)', async hasQuota => {
   let pauses = 0

@@ -2,13 +2,13 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { byteString } from '../../src/base/bytes.js'
 import { encodeBundle } from '../../src/kv/commands/bundle.js'
-import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../src/kv/index.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { bytes, random } from '../storage/support.js'
 import { MemoryKv } from '../machine/memory-view.js'
 import { entry, hex, kvDelete, kvPut, noop, stateOf } from '../machine/support.js'
 import type { Scheduler, Share } from '../../src/scheduling/scheduler.js'
-import type { KvCommand, TxnOp } from '../../src/machine/index.js'
+import type { KvCommand, TxnOp } from '../../src/kv/index.js'
 import type { KvRow } from '../../src/kv/commands/kv-types.js'
 
 const COUNT = 200
@@ -48,7 +48,7 @@ const RESULTS = [new Uint8Array(0), ...ENTRIES.map((commands, i) => dataOf(comma
 })))]
 
 async function open (share: Pick<Share, 'isOver' | 'turn'>, store = new MemoryOrderedStore()): Promise<KvMachine> {
-  const scheduler = { serving: () => share, upkeep: () => share } as unknown as Scheduler
+  const scheduler = { serving: () => share, applying: () => share, upkeep: () => share } as unknown as Scheduler
   const machine = new KvMachine({ store, namespace: '/raft/t', scheduler })
   await machine.open()
   return machine

@@ -1,6 +1,5 @@
 import { expect, it, vi } from 'vitest'
 import { nextTurn, systemClock } from '../../src/base/async/clock.js'
-import { defer } from '../../src/base/async/deferred.js'
 import { UnavailableError } from '../../src/errors.js'
 import { encodeBundle } from '../../src/kv/commands/bundle.js'
 import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
@@ -163,7 +162,7 @@ it('watches and snapshots get the changes that are stored, being written, and pe
   const machine = await open({ store, log })
   await write(machine, log, 3)
   await write(machine, log, 120, { flush: false })
-  const disk = defer()
+  const disk = Promise.withResolvers<void>()
   const batch = store.batch.bind(store)
   store.batch = async (ops, options) => {
     await disk.promise

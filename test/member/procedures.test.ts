@@ -1,18 +1,23 @@
 import { expect, it, vi } from 'vitest'
 import { resolveJoinOptions } from '../../src/api/options.js'
-import { Turns } from '../../src/base/async/turns.js'
+import { TaskLimit } from '../../src/scheduling/task-limit.js'
 import { Cluster } from '../../src/member/cluster.js'
+import { inTurn } from '../../src/requests/member/procedures.js'
 import { ManualClock } from '../node/support/manual-clock.js'
-import type { ClusterHost } from '../../src/member/cluster.js'
+import type { ProcedureOptions } from '../../src/requests/member/procedures.js'
+import type { ClusterHost } from '../../src/member/cluster-host.js'
 
 /** A node with two turns, on which every procedure is stuck. */
 function stuckNode () {
   const clock = new ManualClock()
   const stuck = vi.fn(async (..._: unknown[]) => { await new Promise(() => {}) })
-  const node = { clock, procedures: new Turns(clock, 2, 1_000, 'both ends') }
-  const clusterOf = (run = stuck): Cluster => new Cluster({
-    member: { checkOpen: () => {} }, node, options: resolveJoinOptions(), leave: run, destroy: run, admin: { transfer: run }
-  } as unknown as ClusterHost)
+  const node = { clock, procedures: new TaskLimit(2, { fromBothEnds: true, longestTurn: { clock, ms: 1_000 } }) }
+  const clusterOf = (run = stuck): Cluster => {
+    const begin = async (limits: ProcedureOptions): Promise<void> => { await inTurn(node, limits, run) }
+    const transfer = async (_to: unknown, limits: ProcedureOptions): Promise<void> => { await begin(limits) }
+    const host = { member: { checkOpen: () => {} }, node, options: resolveJoinOptions(), leave: begin, destroy: begin, transfer }
+    return new Cluster(host as unknown as ClusterHost)
+  }
   return { clock, stuck, clusterOf }
 }
 
@@ -55,15 +60,6 @@ it.each(CALLS)('%s gets a turn, although newer calls come faster than turns', as
     await clock.advance(100)
   }
   expect(healthy).toHaveBeenCalledOnce()
-})
-
-it('a forced leave with a signal asks its group at once, and one without a signal waits for a turn', async () => {
-  const { clock, stuck, clusterOf } = stuckNode()
-  for (let i = 0; i < 3; i++) void clusterOf().leave({ force: true })
-  await clock.advance(0)
-  expect(stuck).toHaveBeenCalledTimes(2)
-  for (let i = 0; i < 10; i++) void clusterOf().leave({ force: true, signal: new AbortController().signal })
-  expect(stuck).toHaveBeenCalledTimes(12)
 })
 
 it('leave that fails in its turn is not begun again', async () => {

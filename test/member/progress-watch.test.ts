@@ -28,7 +28,7 @@ class Member {
   }
 }
 
-it('says that the member waits if the leader is too old to report its build', async () => {
+it('says that the member waits if the leader reports no build', async () => {
   const member = new Member({ state: 'snapshot' })
   await member.wait(2)
   expect(member.watch.progress).toEqual({ phase: 'waiting', done: 0 })

@@ -4,7 +4,6 @@ import { resolveJoinOptions } from '../../src/api/options.js'
 import { Deadlines } from '../../src/base/async/signals.js'
 import { silentLog } from '../../src/base/log.js'
 import { Cluster } from '../../src/member/cluster.js'
-import { SharedReads } from '../../src/node/member/requests/shared-reads.js'
 import { MemberState } from '../../src/member/context/member-state.js'
 import { LeaderRoute } from '../../src/requests/member/leader-route.js'
 import { MemberReads } from '../../src/requests/member/member-reads.js'
@@ -17,7 +16,7 @@ import { ManualClock } from '../node/support/manual-clock.js'
 import { PendingWrite } from '../../src/requests/protocol/pending-write.js'
 import type { JoinOptions } from '../../src/api/api.js'
 import type { GroupHandle } from '../../src/engine/index.js'
-import type { ClusterHost } from '../../src/member/cluster.js'
+import type { ClusterHost } from '../../src/member/cluster-host.js'
 
 const SELF = '12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq'
 const LEADER = '12D3KooWRndVhVZPCiQwHBBBdg769GyrPUW13zxwqQyf9r3ANaba'
@@ -57,8 +56,7 @@ class Follower {
     member.setState('follower')
     const route = this.route = new LeaderRoute({ member, node, options, log: silentLog, takesIds: () => true, onLost: () => { member.wake() } })
     this.parts = { member, route, node, options, log: silentLog, kv: { checkBuiltIn: () => {} } }
-    const reads = new SharedReads(member.group, { clock, nextTurn: clock })
-    const calls = { ...this.parts, guest: () => ({ send: never }), openGroup: () => ({ reads }) } as never
+    const calls = { ...this.parts, guest: () => ({ send: never }), openGroup: () => ({}) } as never
     this.reads = new MemberReads(calls)
     this.writes = new MemberWrites(calls)
     this.follow(undefined)
@@ -136,6 +134,52 @@ describe('a call after a restart', () => {
     const { follower, cluster, served } = restarted(options)
     await follower.after(1, call(cluster))
     expect(served).toHaveBeenCalledOnce()
+  })
+})
+
+describe.each(['forms', 'resumes'])('writes that wait while their group %s', how => {
+  function starting (): { follower: Follower, cluster: Cluster, start: () => void, sent: () => Promise<string> } {
+    const follower = new Follower({ optional: true })
+    if (how === 'forms') follower.member.setState('forming')
+    else follower.member.isRestarted = true
+    const writes: PendingWrite[] = []
+    const propose = async (write: PendingWrite): Promise<never> => {
+      writes.push(write)
+      return await never()
+    }
+    const cluster = new Cluster({ ...follower.parts, writes: { propose } } as unknown as ClusterHost)
+    const start = (): void => {
+      follower.member.setState('follower')
+      follower.follow(LEADER)
+    }
+    const sent = async (): Promise<string> => {
+      await follower.clock.advance(1)
+      return writes.flatMap(({ bytes }) => Buffer.from(bytes).toString('latin1').match(/(?<=key )\d/g)).join('')
+    }
+    return { follower, cluster, start, sent }
+  }
+
+  it('keep their order with and without a signal, and before a write right after the start', async () => {
+    const { cluster, start, sent } = starting()
+    const { signal } = new AbortController()
+    for (const n of [1, 2, 3, 4]) void cluster.set(`key ${n}`, 'v', n % 2 === 1 ? { signal } : {})
+    expect(await sent()).toBe('')
+    start()
+    void cluster.set('key 5', 'v')
+    expect(await sent()).toBe('12345')
+  })
+
+  it('go on waiting without one that is aborted', async () => {
+    const { follower, cluster, start, sent } = starting()
+    const caller = new AbortController()
+    void cluster.set('key 1', 'v', { signal: new AbortController().signal })
+    const aborted = cluster.set('key 2', 'v', { signal: caller.signal })
+    void cluster.set('key 3', 'v')
+    caller.abort('enough')
+    expect(await follower.after(1, aborted)).toBe('enough')
+    expect(await sent()).toBe('')
+    start()
+    expect(await sent()).toBe('13')
   })
 })
 

@@ -1,16 +1,17 @@
 import { raceSignal } from 'race-signal'
 import { describe, expect, it } from 'vitest'
 import { UnsupportedProtocolError } from '@libp2p/interface'
-import { defer } from '../../src/base/async/deferred.js'
 import { pause } from '../../src/base/async/signals.js'
-import { redialsOf } from '../../src/net/libp2p-redials.js'
+import { silentLog } from '../../src/base/log.js'
+import { ConnectionMonitor } from '../../src/mesh/peers/connection-monitor.js'
+import { Redials } from '../../src/mesh/redials.js'
 import { COMMAND_PROTOCOL } from '../../src/wire/index.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import { newPeer } from './support/dial-world.js'
-import type { Libp2pRedialsInit } from '../../src/net/libp2p-redials.js'
+import type { Connection } from '@libp2p/interface'
 
 const LOOK_MS = 250
-const peer = await newPeer()
+const [peer, stranger] = [await newPeer(), await newPeer()]
 
 class FakeStream {
   readonly direction = 'outbound'
@@ -20,7 +21,6 @@ class FakeStream {
 }
 
 class FakeConnection {
-  readonly remotePeer = peer
   readonly direct = true
   readonly timeline = { open: 0 }
   readonly streams: FakeStream[] = []
@@ -28,7 +28,7 @@ class FakeConnection {
   status = 'open'
   isDead = false
 
-  constructor (private readonly scene: Scene) {}
+  constructor (private readonly scene: Scene, readonly remotePeer = peer) {}
 
   async newStream (): Promise<never> {
     await (this.isDead ? new Promise(() => {}) : this.scene.running)
@@ -45,14 +45,17 @@ class Scene {
   running = Promise.resolve()
   isOnline = true
   dials = 0
+  strangerDials = 0
   readonly clock = new ManualClock()
   readonly first = new FakeConnection(this)
   readonly connections = [this.first]
-  stream: { unconfirmedBytes: number } | undefined = { unconfirmedBytes: 0 }
-  readonly redials = redialsOf({
-    clock: this.clock, log: () => {}, streams: { opened: () => this.stream }, connectionManager: { getConnections: () => this.connections },
-    dialer: { getConnections: () => this.connections, openAnother: async (_: unknown, { signal }: { signal: AbortSignal }) => { await this.#dial(signal) } }
-  } as unknown as Libp2pRedialsInit)
+  hasStream = true
+  readonly redials = new Redials({
+    monitor: new ConnectionMonitor({ clock: this.clock, log: silentLog, signal: new AbortController().signal }),
+    connections: to => this.connections.filter(({ remotePeer }) => to?.equals(remotePeer) !== false) as unknown as Connection[],
+    hasStream: () => this.hasStream,
+    dial: async (to, signal) => { await (to.equals(peer) ? this.#dial(signal) : this.#dialStranger()) }
+  })
 
   constructor () { this.first.streams.push(new FakeStream(COMMAND_PROTOCOL)) }
 
@@ -64,6 +67,11 @@ class Scene {
       onLook?.()
       this.redials.watch(peer, LOOK_MS)
     }
+  }
+
+  async #dialStranger (): Promise<never> {
+    this.strangerDials++
+    return await Promise.reject(new Error('the peer is behind a router'))
   }
 
   async #dial (signal: AbortSignal): Promise<void> {
@@ -88,7 +96,7 @@ describe('Redials', () => {
     const scene = new Scene()
     scene.first.isDead = true
     scene.first.timeline.open = -1
-    scene.stream = undefined
+    scene.hasStream = false
     await scene.wait(3_500)
     expect(scene.states).toEqual(['aborted', 'open'])
   })
@@ -114,9 +122,30 @@ describe('Redials', () => {
     expect(scene.states).toEqual(['aborted', 'open'])
   })
 
+  it('dials another silent peer only once, if no caller waits there', async () => {
+    const scene = new Scene()
+    const other = new FakeConnection(scene, stranger)
+    other.streams.push(new FakeStream(COMMAND_PROTOCOL))
+    scene.connections.push(other)
+    scene.first.isDead = other.isDead = true
+    await scene.wait(10_000)
+    expect([scene.strangerDials, scene.states]).toEqual([1, ['aborted', 'open', 'open']])
+  })
+
+  it('dials no more once the connection has shown life', async () => {
+    const scene = new Scene()
+    scene.first.isDead = true
+    scene.isOnline = false
+    while (scene.dials === 0) await scene.wait(LOOK_MS)
+    const { dials } = scene
+    scene.first.receive()
+    await scene.wait(3_000, () => { scene.first.receive() })
+    expect(scene.dials).toBe(dials)
+  })
+
   it('keeps the connection to a peer that pauses, and opens no second one', async () => {
     const scene = new Scene()
-    const { promise, resolve } = defer<void>()
+    const { promise, resolve } = Promise.withResolvers<void>()
     scene.running = promise
     await scene.wait(8_000)
     resolve()
@@ -124,13 +153,10 @@ describe('Redials', () => {
     expect([scene.dials, scene.states]).toEqual([1, ['open']])
   })
 
-  it.each([
-    ['sends signs of life', (scene: Scene) => { scene.first.receive() }],
-    ['is too old for them, and gets an upload', (scene: Scene) => { scene.stream = { unconfirmedBytes: 200_000 } }]
-  ])('does not dial a peer that %s', async (_, onLook) => {
+  it('does not dial a peer that sends signs of life', async () => {
     const scene = new Scene()
     scene.first.isDead = true
-    await scene.wait(10_000, () => { onLook(scene) })
+    await scene.wait(10_000, () => { scene.first.receive() })
     expect([scene.dials, scene.states]).toEqual([0, ['open']])
   })
 

@@ -2,7 +2,7 @@ import { inFile } from './mutant.js'
 import type { Mutant } from './mutant.js'
 
 export const damage: readonly Mutant[] = [
-  ...inFile('src/machine/kv/kv-machine.ts', [
+  ...inFile('src/kv/kv-machine.ts', [
     {
       name: 'serves-before-scrub',
       bug: 'A member serves and applies after a start without having checked its rows',

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.js'
 
 /** The rules between groups as 0.3.0 had them. */
 export const groups: readonly Mutant[] = [
-  ...inFile('src/lineage/claims.ts', [
+  ...inFile('src/recovery/lineage/claims.ts', [
     {
       name: 'gone-on-gives-way',
       bug: 'A group that was down during a recovery gives way to it, however long it has worked since',
@@ -13,7 +13,7 @@ export const groups: readonly Mutant[] = [
       seeds: 50
     }
   ]),
-  ...inFile('src/node/member/membership/recovery-check.ts', [
+  ...inFile('src/member/membership/recovery-check.ts', [
     {
       name: 'recovered-node-asks-nobody',
       bug: 'A recovered node serves although it reaches the old group at work, which then gives way',
@@ -22,7 +22,7 @@ export const groups: readonly Mutant[] = [
       caughtBy: 'test/simulation/nodes/operator/operator.test.ts'
     }
   ]),
-  ...inFile('src/lineage/relation.ts', [
+  ...inFile('src/recovery/lineage/relation.ts', [
     {
       name: 'relatives-merge',
       bug: 'A restored backup merges with the group that it was made of',

@@ -99,7 +99,7 @@ export const membership = [
       seeds: 1000
     }
   ]),
-  ...inFile('src/client/client-group.ts', [
+  ...inFile('src/requests/client/client-group.ts', [
     {
       name: 'client-follows-any-claim',
       bug: 'A client leaves its working group for a needless recovery, without asking its members',
@@ -109,7 +109,7 @@ export const membership = [
       seeds: 50
     }
   ]),
-  ...inFile('src/lineage/recovery.ts', [
+  ...inFile('src/recovery/lineage/recovery.ts', [
     {
       name: 'returned-leader-stays',
       bug: 'A group that was down during the recovery of its learner stays if it has a leader again',

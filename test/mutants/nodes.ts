@@ -2,22 +2,13 @@ import { inFile } from './mutant.js'
 
 /** Bugs that only whole nodes show, with disk, engine, state machine, formation and clients. */
 export const engine = [
-  ...inFile('src/base/async/split-queue.ts', [
+  ...inFile('src/scheduling/scheduler.ts', [
     {
       name: 'upkeep-starves',
       bug: 'Upkeep runs only while no call waits, so a flood stops a repair',
-      find: '(this.second.length === 0 || this.#secondLead >= 0)',
-      replace: 'this.second.length === 0',
-      caughtBy: 'test/base/async/scheduler.test.ts'
-    }
-  ]),
-  ...inFile('src/base/async/serving-queue.ts', [
-    {
-      name: 'steady-step-overtakes',
-      bug: 'A namespace that becomes steady leaves its waiting steps behind, so its new steps pass them',
-      find: 'other.moveTo(queue, namespace)',
-      replace: 'void other',
-      caughtBy: 'test/base/async/scheduler.test.ts'
+      find: 'each.startsAt < (next?.startsAt ?? Infinity)',
+      replace: 'next !== this.#serving',
+      caughtBy: 'test/scheduling/scheduler.test.ts'
     }
   ]),
   ...inFile('src/engine/loop/write-queue.ts', [
@@ -132,7 +123,7 @@ export const engine = [
 ]
 
 export const storage = [
-  ...inFile('src/machine/kv/kv-machine.ts', [
+  ...inFile('src/kv/kv-machine.ts', [
     {
       name: 'bundle-starts-again',
       bug: 'The first command of a bundle runs again when a later one has waited for the disk',
@@ -145,21 +136,21 @@ export const storage = [
       bug: 'Reads show the changes of an apply that pauses before they are reported, so the clock counts some time twice',
       find: 'this.#reportChanges(run)\nif (wait === YIELD)',
       replace: 'if (wait === YIELD)',
-      caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
+      caughtBy: 'test/kv/leader/clock-keeper.test.ts'
     },
     {
       name: 'result-depends-on-a-pause',
       bug: 'A large command keeps only the rows that it has written before a pause, so members that pause elsewhere differ',
       find: 'if (advanceSteps(this.#staged.rest, share).done !== true) return false',
       replace: 'advanceSteps(this.#staged.rest, share)',
-      caughtBy: 'test/machine/kv/random-pauses.test.ts'
+      caughtBy: 'test/kv/random-pauses.test.ts'
     },
     {
       name: 'read-sees-half-a-command',
       bug: 'A read during a pause misses the rows of a large command that have not reached the buffer yet',
       find: 'this.#staged?.cells.get(name) ?? this.#buffer.cell(name, key)',
       replace: 'this.#buffer.cell(name, key)',
-      caughtBy: 'test/machine/kv/random-pauses.test.ts'
+      caughtBy: 'test/kv/random-pauses.test.ts'
     }
   ]),
   ...inFile('src/storage/group/record-log.ts', [
@@ -228,113 +219,113 @@ export const storage = [
       caughtBy: 'test/storage/node/ordered-store.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/store/write-buffer.ts', [
+  ...inFile('src/kv/store/write-buffer.ts', [
     {
       name: 'write-during-a-restore',
       bug: 'Old rows are written while a restore is ready, and can overwrite the switch to the new state',
       find: 'this.#writing !== undefined || this.#isHeld || ',
       replace: 'this.#writing !== undefined || ',
-      caughtBy: 'test/machine/kv/kv-machine.test.ts'
+      caughtBy: 'test/kv/kv-machine.test.ts'
     },
     {
       name: 'durable-index-covers-later-entries',
       bug: 'Entries that were applied during a write count as durable when it ends',
       find: 'this.#durable = write.meta.applied',
       replace: 'this.#durable = this.#ports.applied()',
-      caughtBy: 'test/machine/kv/kv-machine.test.ts'
+      caughtBy: 'test/kv/kv-machine.test.ts'
     },
     {
       name: 'bundle-written-in-part',
       bug: 'Rows are written while only some commands of a bundle are applied, so a restart runs these twice',
       find: 'this.#isHeld || this.#ports.isWithinEntry() || ',
       replace: 'this.#isHeld || ',
-      caughtBy: 'test/machine/kv/commands/bundle.test.ts'
+      caughtBy: 'test/kv/commands/bundle.test.ts'
     },
     {
       name: 'deletion-dropped-during-write',
       bug: 'A deletion is dropped while an older value of its key is being written, so the key returns',
       find: ' && this.#landing?.has(name) !== true',
       replace: '',
-      caughtBy: 'test/machine/kv/kv-machine.test.ts'
+      caughtBy: 'test/kv/kv-machine.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/rows/stored-bounds.ts', [
+  ...inFile('src/kv/rows/stored-bounds.ts', [
     {
       name: 'bound-misses-write-during-lookup',
       bug: 'A row that is stored during the lookup of a bound counts as absent',
       find: 'greater(series.stored, key ===',
       replace: 'greater(\'\', key ===',
-      caughtBy: 'test/machine/kv/rows/stored-bounds.test.ts'
+      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
     },
     {
       name: 'last-stored-row-counts-as-absent',
       bug: 'The last stored row of a queue counts as absent',
       find: 'name > bound',
       replace: 'name >= bound',
-      caughtBy: 'test/machine/kv/rows/stored-bounds.test.ts'
+      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/rows/stored-filter.ts', [
+  ...inFile('src/kv/rows/stored-filter.ts', [
     {
       name: 'filter-answers-during-scan',
       bug: 'A row that the scan for the filter has not reached counts as absent',
       find: ' && this.#isComplete && ',
       replace: ' && ',
-      caughtBy: 'test/machine/kv/rows/stored-filter.test.ts'
+      caughtBy: 'test/kv/rows/stored-filter.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/kv-machine.ts', [
+  ...inFile('src/kv/kv-machine.ts', [
     {
       name: 'bound-stays-after-write',
       bug: 'A write does not raise the bounds, so its rows count as absent',
       find: 'this.#bounds.stored(name, table)',
       replace: 'undefined',
-      caughtBy: 'test/machine/kv/rows/stored-bounds.test.ts'
+      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
     },
     {
       name: 'bound-outlives-restore',
       bug: 'The bounds of the old state hide rows of a snapshot',
       find: 'this.#bounds.clear()\n        this.#applied',
       replace: 'this.#applied',
-      caughtBy: 'test/machine/kv/rows/stored-bounds.test.ts'
+      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
     },
     {
       name: 'deletion-dropped-although-stored',
       bug: 'A deletion is dropped although the store has an older value of its key, so the key returns',
       find: ' && this.#storedCell(name, cell.table, cell.key) === undefined',
       replace: '',
-      caughtBy: 'test/machine/kv/kv-machine.test.ts'
+      caughtBy: 'test/kv/kv-machine.test.ts'
     },
     {
       name: 'history-of-an-interrupted-write-stays',
       bug: 'History that was written ahead of its rows stays after a crash, so watches get its changes twice',
       find: 'last > compacted && last <= revision',
       replace: 'last > compacted',
-      caughtBy: 'test/machine/kv/store/write-overlay.test.ts'
+      caughtBy: 'test/kv/store/write-overlay.test.ts'
     },
     {
       name: 'applied-index-runs-ahead',
       bug: 'The state machine reports rows as durable before they are on disk',
       find: 'get durableIndex (): number { return this.#buffer.durable }',
       replace: 'get durableIndex (): number { return this.#applied }',
-      caughtBy: 'test/machine/kv/kv-machine.test.ts'
+      caughtBy: 'test/kv/kv-machine.test.ts'
     }
   ])
 ]
 
 export const clients = [
-  ...inFile('src/handle/gathered-writes.ts', [
+  ...inFile('src/requests/handle/gathered-writes.ts', [
     {
       name: 'bundle-sent-again',
       bug: 'A bundle of writes is sent again after its response was lost, so it is applied twice',
-      find: 'await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))',
-      replace: 'await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))' +
-        '.catch(() => this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load)))',
+      find: 'await this.init.sendWrite(name, bundle, true, options)',
+      replace: 'await this.init.sendWrite(name, bundle, true, options)' +
+        '.catch(() => this.init.sendWrite(name, bundle, true, options))',
       caughtBy: 'repeats',
       seeds: 20
     }
   ]),
-  ...inFile('src/base/async/gatherer.ts', [
+  ...inFile('src/requests/handle/backlog.ts', [
     {
       name: 'results-of-neighbours',
       bug: 'Calls that were sent together get the results of each other',
@@ -344,23 +335,23 @@ export const clients = [
       seeds: 20
     }
   ]),
-  ...inFile('src/protocol/refused-items.ts', [
+  ...inFile('src/requests/protocol/refused-items.ts', [
     {
       name: 'refusal-spoils-neighbours',
       bug: 'One refused command of a bundle refuses all others',
       find: '      refused.push({ position, failure: failureOf(error) })',
       replace: '      throw error',
-      caughtBy: 'test/node/member/requests/command-handlers.test.ts'
+      caughtBy: 'test/requests/member/command-handlers.test.ts'
     },
     {
       name: 'refusal-of-a-neighbour',
       bug: 'The error of a refused command is given to the wrong caller',
       find: 'all.splice(item.position, 0, ',
       replace: 'all.splice(item.position + 1, 0, ',
-      caughtBy: 'test/handle/gathered-writes.test.ts'
+      caughtBy: 'test/requests/handle/gathered-writes.test.ts'
     }
   ]),
-  ...inFile('src/protocol/retry.ts', [
+  ...inFile('src/requests/protocol/retry.ts', [
     {
       name: 'unknown-write-retried',
       bug: 'A client repeats a write with an unknown outcome',
@@ -373,7 +364,7 @@ export const clients = [
 ]
 
 export const formation = [
-  ...inFile('src/node/member/namespace-host.ts', [
+  ...inFile('src/member/namespace-host.ts', [
     {
       name: 'stop-keeps-vote',
       bug: 'A node stops without telling its leader, so its vote does not move',

@@ -209,17 +209,17 @@ export const reads = [
       caughtBy: 'test/raft/rest.test.ts'
     }
   ]),
-  ...inFile('src/node/member/requests/shared-reads.ts', [
+  ...inFile('src/engine/group/reads.ts', [
     {
       name: 'shared-read-joins-late',
       bug: 'A read shares the read index of a round that began before it arrived',
-      find: 'this.#next = undefined',
-      replace: 'void this.#next?.catch(() => {}).then(() => { this.#next = undefined })',
+      find: 'this.#open = {}',
+      replace: 'this.#open = { applied }',
       caughtBy: 'nodes',
       seeds: 100
     }
   ]),
-  ...inFile('src/node/member/requests/leader-route.ts', [
+  ...inFile('src/requests/member/leader-route.ts', [
     {
       name: 'quiet-behind-silent-leader',
       bug: 'A quiet follower forwards requests to a leader that does not answer, and never starts an election',
@@ -237,7 +237,7 @@ export const reads = [
       caughtBy: 'test/wire/link/link.test.ts'
     }
   ]),
-  ...inFile('src/kv-service/local/fresh-state.ts', [
+  ...inFile('src/kv/local/fresh-state.ts', [
     {
       name: 'stale-read-of-empty-store',
       bug: 'A member that was removed and has joined again answers a stale read from its empty store',

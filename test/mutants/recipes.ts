@@ -2,7 +2,7 @@ import { inFile } from './mutant.js'
 
 /** Bugs in the features on top of the log: versions, watches, leases, locks, sessions, queues and jobs. */
 export const recipes = [
-  ...inFile('src/machine/kv/rows/buffered-view.ts', [
+  ...inFile('src/kv/rows/buffered-view.ts', [
     {
       name: 'refused-half-way-lasts',
       bug: 'Changes of a refused command stay',
@@ -11,7 +11,7 @@ export const recipes = [
       caughtBy: 'test/machine/members.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/rules/txn.ts', [
+  ...inFile('src/kv/rules/txn.ts', [
     {
       name: 'older-version-will-do',
       bug: 'A compare-and-set also accepts older versions',
@@ -21,25 +21,25 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/machine/kv/rows/packed-row.ts', [
+  ...inFile('src/kv/rows/packed-row.ts', [
     {
       name: 'row-is-view-of-arena',
       bug: 'A value that was read changes when its key is written again',
       find: 'arena.copy(at + VALUE, ',
       replace: 'arena.bytes.subarray(at + VALUE, at + VALUE + ',
-      caughtBy: 'test/machine/kv/rows/overlay.test.ts'
+      caughtBy: 'test/kv/rows/overlay.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/kv-machine.ts', [
+  ...inFile('src/kv/kv-machine.ts', [
     {
       name: 'watch-skips-a-revision',
       bug: 'A watch that has read all of the history skips the next revision',
       find: 'Math.max(from, this.#revision + 1))\n',
       replace: 'Math.max(from, this.#revision + 2))\n',
-      caughtBy: 'test/machine/kv/history/history.test.ts'
+      caughtBy: 'test/kv/history/history.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/store/read-history.ts', [
+  ...inFile('src/kv/store/read-history.ts', [
     {
       name: 'landing-history-unseen',
       bug: 'The history lacks changes that are being written to the store',
@@ -48,7 +48,7 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/kv-machine.ts', [
+  ...inFile('src/kv/kv-machine.ts', [
     {
       name: 'history-lost-with-the-log',
       bug: 'The log is compacted before the history has copied the values that it needs from there',
@@ -65,16 +65,16 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/handle/watch.ts', [
+  ...inFile('src/requests/handle/watch.ts', [
     {
       name: 'last-revision-told-again',
       bug: 'A watch asks for the last revision again',
       find: '    this.#position = next\n',
       replace: '    this.#position = { ...next, revision: changes.at(-1)?.revision ?? next.revision }\n',
-      caughtBy: 'test/handle/watch.test.ts'
+      caughtBy: 'test/requests/handle/watch.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/store/kv-tables.ts', [
+  ...inFile('src/kv/store/kv-tables.ts', [
     {
       name: 'history-not-in-snapshots',
       bug: 'A snapshot contains only the part of the history that is not in the store yet',
@@ -91,7 +91,7 @@ export const recipes = [
       caughtBy: 'test/simulation/nodes/restore.test.ts'
     }
   ]),
-  ...inFile('src/kv-service/local/fresh-state.ts', [
+  ...inFile('src/kv/local/fresh-state.ts', [
     {
       name: 'bounded-read-of-any-age',
       bug: 'A bounded read returns local data of any age',
@@ -101,25 +101,25 @@ export const recipes = [
       seeds: 120
     }
   ]),
-  ...inFile('src/kv-service/leader/clock-keeper.ts', [
+  ...inFile('src/kv/leader/clock-keeper.ts', [
     {
       name: 'stamp-after-step-down',
       bug: 'A deposed leader stamps a write that it had held back, and takes the term of the new leader for its own',
       find: "if (role !== 'leader' || term !== this.#leading?.term)",
       replace: 'if (role === undefined)',
-      caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
+      caughtBy: 'test/kv/leader/clock-keeper.test.ts'
     }
   ]),
-  ...inFile('src/kv-service/leader/date-keeper.ts', [
+  ...inFile('src/kv/leader/date-keeper.ts', [
     {
       name: 'date-by-leader-alone',
       bug: "A job with a date becomes ready when the leader's clock alone has passed that date",
       find: 'jointValue(voters.map(wallOf), outgoing.map(wallOf))',
       replace: 'clock.wall()',
-      caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
+      caughtBy: 'test/kv/leader/clock-keeper.test.ts'
     }
   ]),
-  ...inFile('src/kv-service/leader/lease-keeper.ts', [
+  ...inFile('src/kv/leader/lease-keeper.ts', [
     {
       name: 'keep-alive-by-deposed-leader',
       bug: 'A leader renews leases without checking that it still leads',
@@ -141,14 +141,14 @@ export const recipes = [
       bug: 'A new leader ends all leases at once',
       find: 'this.init.state.leases()) this.#keep(leadership, id, ttl)',
       replace: 'this.init.state.leases()) this.#keep(leadership, id, Math.min(ttl, 0))',
-      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
+      caughtBy: 'test/kv/leader/lease-keeper.test.ts'
     },
     {
       name: 'lease-ends-beside-keep-alive',
       bug: 'A lease is renewed while its end is being committed',
       find: 'if (lease?.ending === undefined) {',
       replace: 'if (lease?.ttl !== -1) {',
-      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
+      caughtBy: 'test/kv/leader/lease-keeper.test.ts'
     }
   ]),
   ...inFile('src/recipes/shared/renewals.ts', [
@@ -189,7 +189,7 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/machine/kv/definitions/ended-leases.ts', [
+  ...inFile('src/kv/definitions/ended-leases.ts', [
     {
       name: 'renewal-overlooks-revocation',
       bug: 'A renewal does not wait for a revocation of its lease that the leader has not applied yet',
@@ -209,7 +209,7 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/machine/kv/rules/sessions.ts', [
+  ...inFile('src/kv/rules/sessions.ts', [
     {
       name: 'session-runs-again',
       bug: 'A session ignores its stored results and runs a repeated write again',
@@ -219,16 +219,16 @@ export const recipes = [
       seeds: 200
     }
   ]),
-  ...inFile('src/handle/session-writes.ts', [
+  ...inFile('src/requests/handle/session-writes.ts', [
     {
       name: 'expired-session-forgets-doubt',
       bug: 'A write is reported as refused when its session has ended, although an earlier attempt may have been applied',
       find: 'this.#over(doubt !== undefined)',
       replace: 'this.#over(false)',
-      caughtBy: 'test/handle/session-writes.test.ts'
+      caughtBy: 'test/requests/handle/session-writes.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/rules/revoke.ts', [
+  ...inFile('src/kv/rules/revoke.ts', [
     {
       name: 'taken-items-go-with-their-lease',
       bug: 'A queue item is deleted when the lease of its consumer ends',
@@ -238,7 +238,7 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/machine/kv/rules/queue.ts', [
+  ...inFile('src/kv/rules/queue.ts', [
     {
       name: 'anybody-acks',
       bug: 'A consumer can acknowledge an item that it no longer holds',
@@ -248,7 +248,7 @@ export const recipes = [
       seeds: 200
     }
   ]),
-  ...inFile('src/machine/kv/rules/sequence-floor.ts', [
+  ...inFile('src/kv/rules/sequence-floor.ts', [
     {
       name: 'sequences-start-again',
       bug: 'A queue that was deleted gives the sequences of its old items to new ones',
@@ -258,7 +258,7 @@ export const recipes = [
       seeds: 100
     }
   ]),
-  ...inFile('src/machine/kv/rules/queue-take.ts', [
+  ...inFile('src/kv/rules/queue-take.ts', [
     {
       name: 'repeated-take-forgets-results',
       bug: 'A consumer whose take was repeated does not send the result of its handler',
@@ -267,7 +267,7 @@ export const recipes = [
       caughtBy: 'test/recipes/queue/queue-results.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/rules/queue.ts', [
+  ...inFile('src/kv/rules/queue.ts', [
     {
       name: 'transaction-loses-result',
       bug: 'An acknowledgement in a transaction finishes its item without the result',
@@ -277,7 +277,7 @@ export const recipes = [
       seeds: 20
     }
   ]),
-  ...inFile('src/machine/kv/rules/queue-state.ts', [
+  ...inFile('src/kv/rules/queue-state.ts', [
     {
       name: 'given-back-to-the-end',
       bug: 'An item that is returned to the queue is skipped by the next consumer',
@@ -287,11 +287,11 @@ export const recipes = [
       seeds: 100
     }
   ]),
-  ...inFile('src/node/merge/importer.ts', [
+  ...inFile('src/recovery/merge/importer.ts', [
     {
       name: 'merge-forgets-lease-ids',
       bug: "A merge does not keep the other group's last revision, so a bare id of that group renews or releases another holder's lease",
-      find: ', ...remembers ? { absorbed: true } : {} })',
+      find: ', absorbed: true })',
       replace: ' })',
       caughtBy: 'operator',
       seeds: 50

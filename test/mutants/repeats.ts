@@ -1,7 +1,7 @@
 import { inFile } from './mutant.js'
 
 export const repeats = [
-  ...inFile('src/node/member/requests/recent-writes.ts', [
+  ...inFile('src/requests/member/recent-writes.ts', [
     {
       name: 'unapplied-ids-ignored',
       bug: 'A leader ignores the ids in its unapplied entries',
@@ -13,7 +13,7 @@ export const repeats = [
     {
       name: 'appends-beyond-memory',
       bug: 'A leader appends a write that is older than the ids that it remembers',
-      find: 'if (after < this.#knownAfter)',
+      find: 'if (once.after < this.#knownAfter)',
       replace: 'if (false)',
       caughtBy: 'repeats',
       seeds: 20
@@ -27,7 +27,7 @@ export const repeats = [
       seeds: 50
     }
   ]),
-  ...inFile('src/protocol/repeated-write.ts', [
+  ...inFile('src/requests/protocol/repeated-write.ts', [
     {
       name: 'refused-after-lost-copy',
       bug: 'A sender reports a refusal although an earlier copy was lost',
@@ -44,22 +44,22 @@ export const repeats = [
       caughtBy: 'test/simulation/nodes/repeats/order.test.ts'
     }
   ]),
-  ...inFile('src/node/member/requests/command-handlers.ts', [
+  ...inFile('src/requests/member/command-handlers.ts', [
     {
       name: 'write-passes-returned-one',
       bug: 'A member serves a write that left before its sender knew of an earlier one that was given back',
       find: 'node.returnedWrites.check(from.peer, propose)',
       replace: 'void propose',
-      caughtBy: 'test/node/context/returned-writes.test.ts'
+      caughtBy: 'test/requests/protocol/returned-writes.test.ts'
     }
   ]),
-  ...inFile('src/protocol/pending-write.ts', [
+  ...inFile('src/requests/protocol/pending-write.ts', [
     {
       name: 'record-mixed-with-repeat',
       bug: 'A member adds its refusals of a later copy to the recorded outcome of a bundle',
       find: '|| done.isRecorded === true',
       replace: '',
-      caughtBy: 'test/node/member/requests/write-notes.test.ts'
+      caughtBy: 'test/requests/member/write-notes.test.ts'
     }
   ])
 ]

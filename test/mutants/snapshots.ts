@@ -122,7 +122,7 @@ export const snapshots = [
       caughtBy: 'test/engine/snapshots/streams.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/store/kv-restore.ts', [
+  ...inFile('src/kv/store/kv-restore.ts', [
     {
       name: 'stream-tally-ignored',
       bug: 'A streamed snapshot is installed although its rows do not match the tally of its sender',
@@ -131,7 +131,7 @@ export const snapshots = [
       caughtBy: 'test/engine/snapshots/streams.test.ts'
     }
   ]),
-  ...inFile('src/machine/kv/kv-machine.ts', [
+  ...inFile('src/kv/kv-machine.ts', [
     {
       name: 'stream-rows-outlive-restart',
       bug: 'A new member that restarts during a streamed snapshot keeps the rows of it',
@@ -140,13 +140,13 @@ export const snapshots = [
       caughtBy: 'test/engine/snapshots/streams.test.ts'
     }
   ]),
-  ...inFile('src/node/member/damage/comparison.ts', [
+  ...inFile('src/member/damage/comparison.ts', [
     {
       name: 'copy-decides-dispute',
       bug: 'A member that has copied a disputed state gives that state a majority',
       find: 'copy === undefined && isVoter(configuration, member)',
       replace: 'isVoter(configuration, member)',
-      caughtBy: 'test/node/member/dispute.test.ts'
+      caughtBy: 'test/member/dispute.test.ts'
     }
   ])
 ]

@@ -11,11 +11,11 @@ import { Consistency } from '../../src/wire/index.js'
 import { systemClock } from '../../src/base/async/clock.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { GroupHandle } from '../../src/engine/index.js'
-import type { KvState } from '../../src/machine/index.js'
 import type { LocalKvInit } from '../../src/kv/local/local-kv.js'
 import type { MemberQueriesInit } from '../../src/kv/local/member-queries.js'
-import type { ClusterHost } from '../../src/member/cluster.js'
 import type { LeaderCall } from '../../src/requests/protocol/leader-call.js'
+import type { ClusterHost } from '../../src/member/cluster-host.js'
+import type { KvState } from '../../src/machine/types.js'
 
 const LIMITS = { timeoutMs: 1_000 }
 const key = Uint8Array.of(1)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError, NotAuthorizedError } from '../../src/errors.js'
-import { decodeKvCommand } from '../../src/machine/index.js'
+import { decodeKvCommand } from '../../src/kv/index.js'
 import { ownPrefix } from '../../src/recipes/shared/names.js'
 import { Access } from '../../src/access/access.js'
 import { KvHandle } from '../../src/requests/handle/handle.js'
@@ -9,10 +9,10 @@ import { rightsForCommand, rightsForQuery } from '../../src/access/kv-rights.js'
 import { emptyPolicy, encodePolicy, setRole } from '../../src/access/policy.js'
 import { ManualClock } from './support/manual-clock.js'
 import { silentLog } from '../../src/base/log.js'
-import type { HandleContext } from '../../src/requests/handle/handle.js'
 import type { Proposed } from '../../src/requests/protocol/proposed.js'
 import type { RequiredRight } from '../../src/access/kv-rights.js'
 import type { Answer, Query, QueryType } from '../../src/requests/protocol/queries.js'
+import type { HandleContext } from '../../src/requests/handle/handle-context.js'
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 
@@ -40,7 +40,6 @@ class Noting extends KvHandle {
   }
 
   override async latestRevision (): Promise<number> { throw new Error('nobody is here') }
-  override async commandSet (): Promise<number> { throw new Error('nobody is here') }
   override async barrier (): Promise<number> { return 0 }
 }
 

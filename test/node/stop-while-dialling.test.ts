@@ -3,7 +3,6 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { createNode } from '../../src/index.js'
 import type { MultiaddrConnection } from '@libp2p/interface'
 
@@ -13,8 +12,8 @@ it('a handshake that ends while libp2p closes its connections does not outlast t
   const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-stop-'))
   onTestFinished(async () => { await rm(dataDir, { recursive: true, force: true }) })
   await using peer = await createNode({ listen })
-  const held = defer<MultiaddrConnection>()
-  const stopping = defer()
+  const held = Promise.withResolvers<MultiaddrConnection>()
+  const stopping = Promise.withResolvers<void>()
   // The last step of a handshake waits until libp2p stops its components.
   const denyOutboundUpgradedConnection = async (_peer: unknown, socket: MultiaddrConnection): Promise<boolean> => {
     held.resolve(socket)

@@ -8,7 +8,6 @@ import { importEntries } from '../../src/recipes/import/import-entries.js'
 import { parseEntries } from '../../src/recipes/import/parse-entries.js'
 import { World } from './support/world.js'
 import type { SimClient } from './support/client.js'
-import type { ParseEntriesOptions } from '../../src/recipes/import/parse-entries.js'
 
 const warnings: string[] = []
 let world: World
@@ -91,18 +90,9 @@ it('a date in ms is taken, also if it has passed', async () => {
 })
 
 describe('an import', () => {
-  async function importLines (entries: object[], options?: ParseEntriesOptions): Promise<void> {
-    await world.run(importEntries(client, parseEntries(Readable.from(entries.map(entry => JSON.stringify(entry))), options)))
+  async function importLines (entries: object[]): Promise<void> {
+    await world.run(importEntries(client, parseEntries(Readable.from(entries.map(entry => JSON.stringify(entry))))))
   }
-
-  it('refuses values that a filter has taken out of an export', async () => {
-    const encoded = [{ key: 'a', value: btoa('one') }, { key: 'b', value: btoa('three') }, { key: 'bytes', value: '/w==' }]
-    await importLines(encoded, { format: 'plain' })
-    await importLines([...encoded, { key: 'c', value: 'some text' }])
-    await importLines([{ key: 'a', value: 'AAAA' }])
-    await expect(importLines([...encoded, { key: 'new', value: 'AAAA' }])).rejects.toThrow('look like base64')
-    expect([await world.run(client.getText('b')), await world.run(client.getText('new'))]).toEqual([btoa('three'), undefined])
-  })
 
   it('refuses a ttl that is a date', async () => {
     for (const ttl of ['21d', 21 * 86_400_000, '1798740000ms']) await importLines([{ key: 'a', value: 'v', ttl }])

@@ -2,9 +2,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { pause } from '../../src/base/async/signals.js'
 import { NamespaceDeletedError, NotAuthorizedError, UnavailableError } from '../../src/errors.js'
 import { World } from './support/world.js'
-import type { AskOptions } from '../../src/requests/handle/handle.js'
 import type { Query } from '../../src/requests/protocol/queries.js'
 import type { SimClient } from './support/client.js'
+import type { AskOptions } from '../../src/requests/handle/handle-context.js'
 
 let world: World
 beforeEach(() => { world = new World() })

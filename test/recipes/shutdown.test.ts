@@ -3,7 +3,6 @@ import { once } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { endBackgroundWork, endWork } from '../../src/node/stop/end-work.js'
 import { RunningWork } from '../../src/recipes/shared/running-work.js'
 import { settled } from './support/pending.js'
@@ -54,7 +53,6 @@ const leasedKeys = async (): Promise<number> => (await world.run(other.scan({ pr
 describe('a shutdown leaves nothing behind', () => {
   it.each<[string, () => Promise<unknown>]>([
     ['lock', async () => await own.lock('x', LONG)],
-    ['lock in a group with an older member', async () => await Object.assign(own, { joinsLines: false }).lock('x', LONG)],
     ['tryLock', async () => await own.tryLock('x', LONG)],
     ['acquire', async () => await own.semaphore('x', 2).acquire(LONG)],
     ['tryAcquire', async () => await own.semaphore('x', 2).tryAcquire(LONG)],
@@ -189,7 +187,7 @@ it('the end of the background work refuses a campaign in flight, and lets a requ
 })
 
 it('a handler that still runs keeps its lock, but a lock that nobody has got is given back', async () => {
-  const [started, go] = [defer(), defer()]
+  const [started, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   await world.run(other.queue('q').push('job'))
   const consuming = own.queue('q').consume(async () => {
     await own.lock('of the handler', LONG)
@@ -243,7 +241,7 @@ describe.each([['endWork', endWork], ['endBackgroundWork', endBackgroundWork]])(
   })
 
   it.each([60_000, 0])('aborts the handler of lead at once, and keeps its leadership until it ends, with the grace %i', async grace => {
-    const [elected, go] = [defer<AbortSignal>(), defer()]
+    const [elected, go] = [Promise.withResolvers<AbortSignal>(), Promise.withResolvers<void>()]
     const leading = own.election('x').lead('me', async ({ signal }) => {
       elected.resolve(signal)
       await go.promise

@@ -1,4 +1,5 @@
 /** Runs every kind of proof on one revision. Exit code 0: all have passed. 1: not all. 2: it could not start. 130: interrupted. */
+import '../../src/base/polyfill.js'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../src/base/async/clock.js'
 import { ROUND_MS, Scheduler, STEP_MS } from '../../src/scheduling/scheduler.js'
-import { PERIOD_MS, SENIORS } from '../../src/base/async/steady-use.js'
+import { MAX_WEIGHT } from '../../src/scheduling/step-queue.js'
 import type { Share } from '../../src/scheduling/scheduler.js'
 
 /** A scheduler on the real event loop, whose time passes only by the work of the test. */
@@ -126,73 +126,52 @@ describe('Scheduler', () => {
     expect(waited).toBeLessThanOrEqual(8 * (2 * ROUND_MS + STEP_MS))
   })
 
-  /** Returns the time that ten steps of a namespace take one after the other, beside 300 others that each get 5 ms of work at once. */
-  async function besideCrowd (name: string, uses: number): Promise<number> {
+  it.each([
+    ['serving', 'applying'], ['serving', 'upkeep'], ['upkeep', 'serving'], ['applying', 'serving']
+  ] as const)('does not make %s wait for long behind %s after the process was frozen in its step', async (frozen, other) => {
+    const FROZEN_MS = 60_000
     const node = new Node()
-    const { scheduler } = node
-    for (let use = 0; use < uses; use++, node.time += 1_000) scheduler.steady.note(name)
+    for (const name of ['/quiet', '/busy']) node.scheduler.setBehind(name, true)
+    const flood = node.flood('busy', node.scheduler[other]('/busy'), FROZEN_MS + 1_000, 1)
+    const share = node.scheduler[frozen]('/quiet')
+    await share.turn()
+    node.work('frozen', FROZEN_MS)
     const since = node.time
-    for (let n = 0; n < 300; n++) scheduler.serving(`/${n}`).run(() => { node.work('crowd', 5) })
-    for (let hop = 0; hop < 10; hop++) {
-      await scheduler.serving(name).turn()
-      node.work(name, 0.25)
-      await new Promise(resolve => { setImmediate(resolve) })
-    }
-    return node.time - since
-  }
-
-  it('lets a steady namespace, and work for all namespaces, pass a crowd', async () => {
-    expect(await besideCrowd('/steady', 3)).toBeLessThan(150)
-    expect(await besideCrowd('streams', 0)).toBeLessThan(150)
-    expect(await besideCrowd('/new', 1)).toBeGreaterThan(1_500)
+    await share.turn()
+    const waited = node.time - since
+    await flood
+    expect(waited).toBeLessThan(250)
   })
 
-  it('takes the waiting steps of a namespace out of the crowd when it becomes steady', async () => {
+  it('gives upkeep only its quarter although its steps are long', async () => {
     const node = new Node()
     const { scheduler } = node
-    for (let n = 0; n < 300; n++) scheduler.serving(`/${n}`).run(() => { node.work('crowd', 5) })
-    const first = scheduler.serving('/a').turn()
-    for (let use = 0; use < 3; use++, node.time += 1_000) scheduler.steady.note('/a')
-    await Promise.all([first, scheduler.serving('/a').turn()])
-    expect(node.used.crowd ?? 0).toBeLessThan(20)
+    await Promise.all([node.flood('serving', scheduler.serving('/a'), 2_000, 1), node.flood('upkeep', scheduler.upkeep('/b'), 2_000, 25)])
+    expect(Math.abs(node.used.upkeep - 500)).toBeLessThanOrEqual(25)
   })
 
-  it('gives the other namespaces half of the time, however much the steady ones have to do', async () => {
+  it('gives a namespace without weight half of an equal share, however much the others weigh', async () => {
     const node = new Node()
-    const steady = Array.from({ length: 8 }, (_, i) => `/steady ${i}`)
-    for (; node.time < 3_000; node.time += 1_000) for (const name of steady) node.scheduler.steady.note(name)
-    await Promise.all([...steady, '/new'].map(async name => { await node.flood(name, node.scheduler.serving(name), 3_800) }))
-    expect(Math.abs(node.used['/new'] - 400)).toBeLessThan(15)
+    node.scheduler.weightOf = name => name === '/new' ? 0 : MAX_WEIGHT
+    const names = ['/new', ...Array.from({ length: 9 }, (_, i) => `/${i}`)]
+    await Promise.all(names.map(async name => { await node.flood(name, node.scheduler.serving(name), 1_000) }))
+    expect(node.used['/new']).toBeGreaterThan(48)
   })
 
-  it.each([[2, 1], [SENIORS, 1], [10 * SENIORS, 10]])('beside %i busy steady namespaces, gives a busy senior as much time as %i of them', async (later, part) => {
+  it('keeps the order of the steps of a namespace whose weight changes', async () => {
     const node = new Node()
-    const names = Array.from({ length: SENIORS + later }, (_, i) => `/${i}`)
-    for (const name of names) node.scheduler.steady.note(name, true)
-    await Promise.all(names.map(async name => { await node.flood(name, node.scheduler.serving(name), 6_000, 1) }))
-    expect(node.used['/0'] / node.used[`/${SENIORS}`] / part).toBeCloseTo(1, 0)
-  })
-
-  it('keeps the order of the steps of a namespace that becomes steady, and of one that ceases to be', async () => {
-    const node = new Node()
-    const { scheduler } = node
-    const share = scheduler.serving('/a')
-    for (const change of [() => { for (let use = 0; use < 3; use++, node.time += 1_000) scheduler.steady.note('/a') }, () => {
-      node.time += 2 * PERIOD_MS
-      scheduler.steady.note('/b')
-    }]) {
-      const order: number[] = []
-      const was = scheduler.steady.standingOf('/a') === 'new'
-      for (let n = 0; n < 6; n++) {
-        if (n === 3) change()
-        share.run(() => {
-          node.work('a', 1)
-          order.push(n)
-        })
-      }
-      await share.turn()
-      expect([order, scheduler.steady.standingOf('/a') === 'new']).toEqual([[0, 1, 2, 3, 4, 5], !was])
+    const share = node.scheduler.serving('/a')
+    const order: number[] = []
+    const flood = node.flood('b', node.scheduler.serving('/b'), 20)
+    for (const [n, weight] of [0, 0, MAX_WEIGHT, MAX_WEIGHT, 0, 1].entries()) {
+      node.scheduler.weightOf = () => weight
+      share.run(() => {
+        node.work('a', 1)
+        order.push(n)
+      })
     }
+    await Promise.all([flood, share.turn()])
+    expect(order).toEqual([0, 1, 2, 3, 4, 5])
   })
 
   it('gives no credit for idleness', async () => {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { TaskLimit } from '../../src/scheduling/task-limit.js'
 
 /** Lets all promises settle that need nothing else. */
@@ -7,7 +6,7 @@ const settle = async (): Promise<void> => { await new Promise(resolve => { setIm
 
 function tasks (limit: TaskLimit, names: string, begun: string[]): Map<string, { end: () => void, result: Promise<string> }> {
   return new Map([...names].map(name => {
-    const { promise, resolve } = defer()
+    const { promise, resolve } = Promise.withResolvers<void>()
     const result = limit.run(async () => {
       begun.push(name)
       await promise
@@ -41,7 +40,7 @@ describe('TaskLimit', () => {
     const begun: string[] = []
     const limit = new TaskLimit(1)
     const abort = new AbortController()
-    const { promise, resolve } = defer<string>()
+    const { promise, resolve } = Promise.withResolvers<string>()
     const running = limit.run(async () => await promise, abort.signal)
     const skipped = limit.run(async () => { begun.push('skipped') }, abort.signal)
     const last = tasks(limit, 'z', begun)

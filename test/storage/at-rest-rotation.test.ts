@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { EncryptionKeyError } from '../../src/errors.js'
-import { defer } from '../../src/base/async/deferred.js'
 import { byteString } from '../../src/base/bytes.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { KeyLayout } from '../../src/storage/keys.js'
@@ -69,7 +68,7 @@ describe('a new key', () => {
   it('waits for a large write that the old key has sealed, and seals that again too', async () => {
     const on = new MemoryOrderedStore()
     const both = ring(OLD, NEW)
-    const [sealed, mayLand] = [defer(), defer()]
+    const [sealed, mayLand] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const pause = async (): Promise<void> => {
       sealed.resolve()
       await mayLand.promise

@@ -167,7 +167,8 @@ describe('encryption at rest', () => {
     await populate(on, ring(OLD))
     const none = await refusal(on, undefined)
     expect(none).toBeInstanceOf(EncryptionKeyError)
-    expect(none.message).toBe(`The data of ${NAMESPACE} on this node is encrypted with key ${idOf(OLD)}, but no key was given: join with that key as encryptionKey, and with encryptAtRest`)
+    expect(none.message).toBe(`The data of ${NAMESPACE} on this node is encrypted with key ${idOf(OLD)}, but no key was given: ` +
+      'pass that key with --key-file FILE, or join with that key as encryptionKey, and with encryptAtRest')
     const wrong = await refusal(on, ring(NEW, OTHER))
     expect(wrong).toBeInstanceOf(EncryptionKeyError)
     expect(wrong.message).toContain(`is encrypted with key ${idOf(OLD)}, but the key ring has only ${idOf(NEW)}, ${idOf(OTHER)}: add that key`)

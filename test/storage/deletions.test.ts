@@ -1,6 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
-import { defer } from '../../src/base/async/deferred.js'
 import { silentLog } from '../../src/base/log.js'
 import { errorFromWire, NamespaceDeletedError } from '../../src/errors.js'
 import { Deletions, MemoryOrderedStore, openGroupStorage } from '../../src/storage/index.js'
@@ -52,7 +51,7 @@ describe('Deletions', () => {
   it.each(['before', 'after'])('let a namespace open at once, and keep its new group that is created %s the old data is erased', async when => {
     const store = new MemoryOrderedStore()
     await fill(store, NAME)
-    const slow = defer()
+    const slow = Promise.withResolvers<void>()
     vi.spyOn(store, 'compact').mockImplementation(async () => { await slow.promise })
     const deletions = new Deletions(store, silentLog)
     await deletions.discard(NAME)

@@ -133,6 +133,13 @@ describe('link frames', () => {
     expect(() => decodeLinkFrame(many)).toThrow(/too many/)
   })
 
+  it('refuses too many sealed boxes before it decodes them all', () => {
+    const box = { clusterId: new Uint8Array(32), namespace: '/a', keyId: new Uint8Array(8), sequence: 0, sealed: new Uint8Array(0) }
+    const boxes = new Array<typeof box>(MAX_BATCHES + 1).fill(box)
+    expect(() => decodeLinkFrame(encodeBatches([], boxes))).toThrow(/too many/)
+    expect(() => decodeCommandFrame(CommandFrame.encode({ sealed: { boxes, refusals: [] } }))).toThrow(/too many/)
+  })
+
   it('a snapshot offer is the same after encoding and decoding', () => {
     fc.assert(fc.property(offer, o => {
       const frame = decodeLinkFrame(encodeOffer(o))

@@ -1,6 +1,5 @@
 import { deepStrictEqual, strictEqual } from 'node:assert'
 import { setTimeout as pause } from 'node:timers/promises'
-import { defer } from '../../../src/base/async/deferred.js'
 import { now } from '../../../test/support/rpc.js'
 import type { Client, Cluster } from '../../../src/index.js'
 import type { Observed } from './api.js'
@@ -120,7 +119,7 @@ export class Uses implements Observed {
       lock.signal.throwIfAborted()
       await lock.release()
     }])
-    const [taken, ending] = [defer<void>(), defer<void>()]
+    const [taken, ending] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const stop = new AbortController()
     await handle.queue(name).push('x')
     const consuming = handle.queue(name).consume(async item => {

@@ -66,6 +66,7 @@ const methods: CronMethods = {
   subscribe: async ({ job, stopAt }) => {
     const cron = stopAt !== 'claim' ? cluster().cron : new Cron({
       waitForItems: async () => { throw new Error('not for cron') },
+      waitsOf: () => { throw new Error('not for cron') }, countTickets: () => { throw new Error('not for cron') },
       pagesOf: () => { throw new Error('not for cron') },
       newId: () => { throw new Error('Cron makes no ids') },
       renew: () => { throw new Error('not used') }, keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
@@ -79,7 +80,7 @@ const methods: CronMethods = {
       log: silentLog,
       signal: new AbortController().signal,
       run: async () => { throw new Error('not for cron') }
-    }, { commandSet: async () => { throw new Error('A worker rewinds no job') } })
+    })
     await cron.run(job, async ({ tick, attempt, token }) => {
       emit('ran', { tick: tick.getTime(), attempt, token })
       if (stopAt === 'handler') await never()

@@ -189,7 +189,7 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
   ],
   'api/verification.ts': [['timeout', async timeout => await cluster.verify({ timeout })]],
   'backup/store/retention.ts': [['age', age => resolveBackupOptions({ to: 'backups', keep: { age } })]],
-  'nestjs/health.ts': [['timeout', async timeout => {
+  'addons/nestjs/health.ts': [['timeout', async timeout => {
     const indicator = new RaftmeshHealthIndicator(new RunningNode(guest, client, { namespace: NS, node: {} }))
     expect(await indicator.isHealthy('group', { timeout })).toEqual({ group: { status: 'up' } })
   }]],

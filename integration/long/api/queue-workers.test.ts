@@ -42,7 +42,7 @@ describe('a worker with a node of its own', () => {
         if (++handled === end) setImmediate(() => { stop.abort() })
       }, { concurrency: 8, signal: stop.signal })
       await node.stop()
-      expect(await queue.length()).toEqual({ ready: 1_000 - handled, taken: 0, dead: 0 })
+      expect(await queue.counts()).toMatchObject({ ready: 1_000 - handled, taken: 0, dead: 0 })
     }
   })
 
@@ -91,5 +91,5 @@ it.skipIf(IS_SPAWNED)('one consumer handles its items in strict order while lead
   stop.abort()
   await working
   expect(seen.filter((sequence, i) => sequence !== (seen[i - 1] ?? 0) + 1)).toEqual([])
-  expect(await queue.length()).toEqual({ ready: 2_000 - seen.length, taken: 0, dead: 0 })
+  expect(await queue.counts()).toMatchObject({ ready: 2_000 - seen.length, taken: 0, dead: 0 })
 })

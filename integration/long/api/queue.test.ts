@@ -74,7 +74,7 @@ describe('queues of real processes', () => {
   }
 
   const empty = async (name: string): Promise<true | undefined> => {
-    const { ready, taken } = await client.queue(name).length()
+    const { ready, taken } = await client.queue(name).counts()
     return ready + taken === 0 ? true : undefined
   }
 
@@ -105,7 +105,7 @@ describe('queues of real processes', () => {
     worker.kill('SIGTERM')
     expect(await ended).toEqual([0, null])
     expect((await linesOf(log)).map(({ what, value }) => `${what} ${value}`)).toEqual(['begin first', 'end first'])
-    expect(await queue.length()).toEqual({ ready: 1, taken: 0, dead: 0 })
+    expect(await queue.counts()).toMatchObject({ ready: 1, taken: 0, dead: 0 })
   })
 
   it('`queue push` sends the bytes of its standard input unchanged', async () => {
@@ -143,7 +143,7 @@ describe('queues of real processes', () => {
       expect(tokens, value).toEqual([...tokens].sort((a, b) => a - b))
       expect(new Set(tries.map(({ token }) => token)).size, value).toBe(tries.length)
     }
-    expect(await queue.length()).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await queue.counts()).toMatchObject({ ready: 0, taken: 0, dead: 0 })
   })
 
   it('refuses a late ack, because the item belongs to the next worker', async () => {
@@ -155,7 +155,7 @@ describe('queues of real processes', () => {
     expect(late?.signal.aborted).toBe(true)
     await expect(late?.ack()).rejects.toBeInstanceOf(LockLostError)
     await next?.ack()
-    expect(await queue.length()).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await queue.counts()).toMatchObject({ ready: 0, taken: 0, dead: 0 })
   })
 
   it('loses no item when the leader is killed, and delivers none again while it is held', async () => {
@@ -190,6 +190,6 @@ describe('queues of real processes', () => {
     stop.abort()
     await working
     expect(twice).toEqual([])
-    expect(await queue.length()).toMatchObject({ dead: 0 })
+    expect(await queue.counts()).toMatchObject({ dead: 0 })
   })
 })

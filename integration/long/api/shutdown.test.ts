@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import { describe, expect, it, vi } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { InvalidArgumentError } from '../../../src/index.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { Client, Cluster, RaftNode } from '../../../src/index.js'
@@ -24,7 +23,7 @@ describe.each(['member', 'client'])('the shutdown of a %s', kind => {
   it('lets handlers and a holder of a lock end, takes nothing new, and gives up its leadership', async () => {
     await using nodes = await LocalNodes.start([])
     const { node, own, other } = await begin(nodes)
-    const [item, run, go] = [defer(), defer(), defer()]
+    const [item, run, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     await other.queue('q').push('first')
     await other.queue('q').push('second')
     await other.cron.add({ name: 'job', schedule: '0 0 1 1 *', delivery: 'at-most-once' })
@@ -67,7 +66,7 @@ describe.each(['member', 'client'])('the shutdown of a %s', kind => {
   it('aborts handlers after the grace time, and then frees their items and locks', async () => {
     await using nodes = await LocalNodes.start([])
     const { node, own, other } = await begin(nodes)
-    const [item, run] = [defer(), defer()]
+    const [item, run] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const untilAborted = (started: () => void) => async ({ signal }: { signal: AbortSignal }) => {
       started()
       await once(signal, 'abort')
@@ -92,7 +91,7 @@ describe.each(['member', 'client'])('the shutdown of a %s', kind => {
   it('acknowledges a job and frees a lock behind a burst that does not fit into the grace time', async () => {
     await using nodes = await LocalNodes.start([])
     const { node, own, other } = await begin(nodes)
-    const made = defer<Promise<Array<PromiseSettledResult<unknown>>>>()
+    const made = Promise.withResolvers<Promise<Array<PromiseSettledResult<unknown>>>>()
     await other.queue('q').push('job')
     await own.election('boss').campaign('me', { ttl: '5m' })
     let ending: Promise<unknown> | undefined
@@ -104,16 +103,16 @@ describe.each(['member', 'client'])('the shutdown of a %s', kind => {
     const refusals = (await made.promise).filter(end => end.status === 'rejected').map(({ reason }) => reason as Error)
     await Promise.all([ending, consuming])
 
-    expect(await other.queue('q').length()).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await other.queue('q').counts()).toMatchObject({ ready: 0, taken: 0, dead: 0 })
     await other.election('boss').campaign('next', { wait: 0 })
     expect([...new Set(refusals)]).toContainEqual(expect.objectContaining({ name: 'ClosedError', message: expect.stringContaining('grace') as string }))
-    expect((await other.queue('burst').length()).ready).toBe(150_000 - refusals.length)
+    expect((await other.queue('burst').counts()).ready).toBe(150_000 - refusals.length)
   }, 60_000)
 
   it('keeps the item and the lock of a handler that ignores its signal', async () => {
     await using nodes = await LocalNodes.start([])
     const { node, own, other } = await begin(nodes)
-    const [started, go] = [defer(), defer()]
+    const [started, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     await other.queue('q').push('stuck')
     const consuming = own.queue('q').consume(async () => {
       await own.lock('lock', { ttl: '5m' })

@@ -84,7 +84,7 @@ it('lists, verifies and restores the backups in a directory, and lets the operat
 
   await openBackups(place).add(sampleBackup({ namespace: NS, clusterId: B }))
   expect((await runCli(['backup', 'ls', ...from])).err).toContain(`Several groups have backups of ${NS}`)
-  expect(await restore('second', ...from)).toMatchObject({ code: 1, err: expect.stringContaining('Choose one with --cluster ID') as string })
+  expect(await restore('second', ...from)).toMatchObject({ code: 1, err: expect.stringContaining('Choose one by its cluster id (--cluster ID)') as string })
 
   await truncate(join(place, newest.path), newest.bytes - 1)
   const chosen = [...from, '--cluster', old.clusterId.slice(0, 12)]

@@ -54,7 +54,7 @@ it('sets a tenant back, restores a pool whose disks are destroyed, and recovers 
 
   await json('set', `${POOL}/t1`, 'name', 'mistake', '--data', 'a')
   const setBack = ['pool', 'restore', POOL, '--name', 't1', '--from', 't1', '--data', 'b']
-  expect(await cli(...setBack)).toMatchObject({ code: 1, stderr: expect.stringContaining('restore it with --replace') as string })
+  expect(await cli(...setBack)).toMatchObject({ code: 1, stderr: expect.stringContaining('restore it with replace (--replace)') as string })
   expect((await cli(...setBack, '--replace')).stdout).toContain(`${POOL}/t1 is restored from the backup of ${POOL}/t1 of `)
   expect((await cli('get', `${POOL}/t1`, 'name', '--data', 'c')).stdout).toBe('t1\n')
 

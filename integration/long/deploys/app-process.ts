@@ -42,7 +42,7 @@ const calls = {
   set: async (key: string, bytes: number) => { await cluster.set(key, new Uint8Array(bytes)) },
   count: async () => (await cluster.keys()).length,
   push: async () => { await cluster.queue('jobs').push('job') },
-  queued: async () => await cluster.queue('jobs').length(),
+  queued: async () => await cluster.queue('jobs').counts(),
   /** Resolves when a handler has a job. That runs until `finish`. */
   work: async () => await new Promise<void>(resolve => {
     void cluster.queue('jobs').consume(async () => {

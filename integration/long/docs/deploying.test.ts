@@ -97,7 +97,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   expect(new Set([...taken, last]).size).toBe(4)
   await client.ready()
   await terminate(apps[1])
-  await vi.waitFor(async () => { expect(await queue.length()).toMatchObject({ ready: 0, taken: 2 }) }, WAIT)
+  await vi.waitFor(async () => { expect(await queue.counts()).toMatchObject({ ready: 0, taken: 2 }) }, WAIT)
   await terminate(apps[2])
 
   await rm(join(directory, 'data-4'), { recursive: true })

@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { checkQuickStart, checkReadme, killPrograms, start } from '../../api/readme-programs.js'
 import { packedWorkingTree, runInProject as run } from '../../support/projects.js'
 import { commitWorkingTree } from './clone.js'
+import { entrySources } from '../../support/package-alias.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
@@ -132,7 +133,7 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
     expect(from('raftmesh').length).toBeLessThan(20)
     // Dependencies are not bundled, so that the program has the same classes.
     for (const name of ['raftmesh', 'libp2p', '@libp2p/interface', '@multiformats/multiaddr']) expect(from(name), name).not.toEqual([])
-    expect(['zod', 'hono', 'prom-client', 'aws4fetch', '@libp2p/mdns', '@libp2p/config', '@libp2p/circuit-relay-v2'].flatMap(from)).toEqual([])
+    expect(['zod', 'hono', 'prom-client', 'aws4fetch', '@exodus/bytes', '@libp2p/mdns', '@libp2p/config', '@libp2p/circuit-relay-v2'].flatMap(from)).toEqual([])
     expect(await readFile(join(installed, 'dist/src/index.js'), 'utf8')).toMatch(/^import "\.\/chunk-polyfill-/)
   })
 
@@ -179,7 +180,7 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
       const names = (module: object): unknown => Object.fromEntries(Object.entries(module).map(([key, value]) => [key, value?.name ?? null]))
       const code = `console.log(JSON.stringify(Object.entries(require('${entry}')).map(([key, value]) => [key, { name: value?.name }])))`
       const required = Object.fromEntries(JSON.parse(await run(app, process.execPath, '--eval', code)) as Array<[string, object]>)
-      expect(names(required)).toEqual(names(await import(join(root, entry.replace('raftmesh', 'src'), 'index.ts')) as object))
+      expect(names(required)).toEqual(names(await import(entrySources[entry]) as object))
     })
 
     it.each(['types.mts', 'types.cts'])('has all declarations of its types for %s', async file => {

@@ -44,7 +44,7 @@ const programs = {
     ${ROUND_TRIP}`
 }
 
-/** Prints which patches have left their trace, and which internals are as `src/libp2p/` expects them. */
+/** Prints which patches have left their trace, and which internals are as `src/mesh/libp2p/` expects them. */
 const TRACES = `
   const patchLibp2p = process.argv[2] === 'on'
   const [a, b] = [await createNode({ patchLibp2p, limits: { connections: 50 } }), await createNode({ listen: ['/ip4/127.0.0.1/tcp/0'] })]

@@ -8,7 +8,8 @@ import { packedWorkingTree, runInProject } from '../../support/projects.js'
 import { compile, execute, INSTALL_MS, makeProject, ROUND_TRIP, testPatches, testPrograms, versionIn } from './libp2p-projects.js'
 
 const LATEST_3 = ['libp2p@3', '@libp2p/tcp@11', '@libp2p/identify@4', '@chainsafe/libp2p-noise@17', '@chainsafe/libp2p-yamux@8']
-const OLDER_3 = ['libp2p@3.1.0', '@libp2p/tcp@11.0.7', '@libp2p/identify@4.0.7', '@chainsafe/libp2p-noise@17.0.0', '@chainsafe/libp2p-yamux@8.0.1']
+const LOWEST_3 = ['libp2p@3.5.2', '@libp2p/tcp@11.0.30', '@libp2p/identify@4.1.19', '@chainsafe/libp2p-noise@17.0.0', '@chainsafe/libp2p-yamux@8.0.1']
+const OLDER_3 = ['libp2p@3.3.11', '@libp2p/tcp@11.0.28', '@libp2p/identify@4.1.14', '@chainsafe/libp2p-noise@17.0.0', '@chainsafe/libp2p-yamux@8.0.1']
 const LATEST_2 = ['libp2p@2', '@libp2p/tcp@10', '@libp2p/identify@3', '@chainsafe/libp2p-noise@16', '@chainsafe/libp2p-yamux@7']
 
 let directory: string
@@ -23,7 +24,7 @@ afterAll(async () => { await rm(directory, { recursive: true, force: true }) })
 describe.each([
   ['the latest libp2p 3, and then raftmesh', () => [LATEST_3, [tarball]]],
   ['raftmesh, and then the latest libp2p 3', () => [[tarball], LATEST_3]],
-  ['an older libp2p 3, and then raftmesh', () => [OLDER_3, [tarball]]]
+  ['the lowest supported libp2p, and then raftmesh', () => [LOWEST_3, [tarball]]]
 ])('a project that installs %s', (_, installs) => {
   let project: string
   beforeAll(async () => { project = await makeProject(directory, ...installs()) }, INSTALL_MS)
@@ -44,6 +45,12 @@ describe('the package with the versions of the lock file, which spawnNode and th
   testPatches(() => project)
 })
 
+it('a project with libp2p 3.3 is told what to install for raft()', async () => {
+  const project = await makeProject(directory, OLDER_3, [tarball])
+  await compile(project, 'program', "await ownNode('service-data').catch(error => { console.log(String(error)) })")
+  expect(await execute(project, 'program')).toMatch(/^InvalidArgumentError: .* a libp2p before 3\.5\.2: .* Install libp2p@\^3\.5\.2/)
+}, INSTALL_MS)
+
 describe('a project with libp2p 2', () => {
   let project: string
   beforeAll(async () => { project = await makeProject(directory, LATEST_2, [tarball]) }, INSTALL_MS)
@@ -58,7 +65,7 @@ describe('a project with libp2p 2', () => {
 
   it('is told that raft() needs libp2p 3', async () => {
     expect(await outputOf("await ownNode('service-data').catch(error => { console.log(String(error)) })"))
-      .toContain(`InvalidArgumentError: Cannot add raft() to a node of ${await installed('libp2p')}: raftmesh needs libp2p 3. Install libp2p@3`)
+      .toContain(`InvalidArgumentError: Cannot add raft() to a node of ${await installed('libp2p')}: raftmesh needs libp2p 3.5.2`)
   }, 120_000)
 
   it.each([

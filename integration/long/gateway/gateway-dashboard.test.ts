@@ -225,7 +225,7 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByRole('button', { name: 'dead letter' }).click()
     await page.getByRole('button', { name: 'Retry all' }).click()
     await page.getByRole('dialog').getByRole('button', { name: 'Return' }).click()
-    await expect.poll(async () => await queue.length(), wait).toEqual({ ready: 1, taken: 0, dead: 0 })
+    await expect.poll(async () => await queue.counts(), wait).toMatchObject({ ready: 1, taken: 0, dead: 0 })
 
     await cluster.cron.add({ name: 'nightly', schedule: '@daily', delivery: 'at-most-once' })
     await page.getByRole('link', { name: 'Cron' }).click()

@@ -156,7 +156,7 @@ describe('every key and name of the library', () => {
       const value = `value ${++run}`
       for (const [i, path] of pathsOf('/v1/queues/{}', name).entries()) {
         await http.json(path, { method: 'POST', body: value })
-        expect(await cluster.queue(name).length()).toMatchObject({ ready: 1 })
+        expect(await cluster.queue(name).counts()).toMatchObject({ ready: 1 })
         expect(await http.json('/v1/queues')).toMatchObject({ queues: expect.arrayContaining([expect.objectContaining({ name, ready: 1 })]) })
         expect(await http.json(pathsOf('/v1/queues/{}/take', name)[i], { method: 'POST', body: { visibility: '1h' } })).toMatchObject({ items: [{ value }] })
       }

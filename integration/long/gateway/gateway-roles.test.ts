@@ -83,19 +83,6 @@ const leaseCases = (status: number): Case[] => [
   ['any write', 404, ['/v1/leases/999999999']]
 ]
 
-const eventCases = (path: string): Record<string, Case[]> => ({
-  [`POST ${path}`]: [
-    ['write log', 200, [`${path}?log=audit`, { body: 'v' }]],
-    ['write log', 200, [`${path}?log=audit&live=true`, { body: 'v' }]],
-    ['write others', 200, [`${path}?log=audit/private`, { body: 'v' }]]
-  ],
-  [`GET ${path}`]: [
-    ['read log', 200, [`${path}?log=audit`]],
-    ['read log', 200, [`${path}?log=audit`, stream]],
-    ['read others', 200, [`${path}?log=audit/private`, stream]]
-  ]
-})
-
 const cases: Record<string, Case[]> = {
   'GET /v1/kv/{key*}': [['read keys', 200, ['/v1/kv/bills/1']], ['read others', 404, ['/v1/kv/billsx']]],
   'PUT /v1/kv/{key*}': [
@@ -241,11 +228,18 @@ const cases: Record<string, Case[]> = {
     }]
   ],
 
-  ...eventCases('/v1/events'),
-  ...eventCases('/events'),
+  'POST /v1/events': [
+    ['write log', 200, ['/v1/events?log=audit', { body: 'v' }]],
+    ['write log', 200, ['/v1/events?log=audit&live=true', { body: 'v' }]],
+    ['write others', 200, ['/v1/events?log=audit/private', { body: 'v' }]]
+  ],
+  'GET /v1/events': [
+    ['read log', 200, ['/v1/events?log=audit']],
+    ['read log', 200, ['/v1/events?log=audit', stream]],
+    ['read others', 200, ['/v1/events?log=audit/private', stream]]
+  ],
 
   'GET /v1/status': [['any role', 200, ['/v1/status']]],
-  'GET /status': [['any role', 200, ['/status']]],
   'GET /v1/mesh': [['any role', 200, ['/v1/mesh']]],
   'GET /metrics': [['any role', 200, ['/metrics']]],
   'GET /v1/members': [['any role', 200, ['/v1/members']]],
@@ -315,7 +309,7 @@ const callers: Array<[name: string, create: () => Promise<string>, has: Need[]]>
 
 describe('roles at the gateway', () => {
   it('are tested for every endpoint', () => {
-    const all = endpoints.flatMap(({ method, path, aliases = [] }) => [path, ...aliases].map(one => `${method} ${one}`))
+    const all = endpoints.map(({ method, path }) => `${method} ${path}`)
     expect(Object.keys(cases).sort()).toEqual(all.sort())
   })
 

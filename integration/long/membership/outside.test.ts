@@ -1,6 +1,5 @@
 /** Tests `leave`, `joinVoter` and `destroy` on a node whose view of its group is out of date. */
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { MembershipError, NoLeaderError } from '../../../src/index.js'
 import { MemberAdmin } from '../../../src/requests/member/member-admin.js'
 import { KINDS } from '../../../test/docs/either-kind.js'
@@ -55,7 +54,7 @@ describe('leave', () => {
       await leader.removeServer(b.peerId, { force: true })
       await expect.poll(() => removed.state(), WAIT).toBe('removed')
     }
-    const [arrived, delay] = [defer(), defer()]
+    const [arrived, delay] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const admit = Reflect.get(MemberAdmin.prototype, 'admit')
     const admitting = vi.spyOn(MemberAdmin.prototype, 'admit').mockImplementation(async function (this: MemberAdmin, ...args) {
       arrived.resolve()

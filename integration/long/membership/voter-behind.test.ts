@@ -1,7 +1,6 @@
 /** A voter that needs a snapshot responds to its leader, but cannot help to commit. */
 import { afterEach, expect, it, vi } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
-import { KvMachine } from '../../../src/machine/index.js'
+import { KvMachine } from '../../../src/kv/index.js'
 import { Nodes, WAIT } from '../../kinds/kinds.js'
 
 const NS = '/raft/shop'
@@ -21,7 +20,7 @@ it.each(['is slow', 'fails again and again'])('no stop is safe while the snapsho
     return Math.min(first.stats().firstIndex, second.stats().firstIndex)
   }, WAIT).toBeGreaterThan(lastIndex + 10)
 
-  using mended = { ...defer(), [Symbol.dispose] () { this.resolve() } }
+  using mended = { ...Promise.withResolvers<void>(), [Symbol.dispose] () { this.resolve() } }
   const restore = vi.spyOn(KvMachine.prototype, 'prepareRestore').mockImplementation(async () => {
     if (how === 'is slow') await mended.promise
     throw new Error('no room')

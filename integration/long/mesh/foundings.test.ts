@@ -15,17 +15,12 @@ it('60 namespaces form about as fast as one, among 23 nodes', async ({ signal })
   expect(seconds).toBeLessThan(1.5 * usualSeconds)
 })
 
-it('founders ask other nodes about many namespaces at once, and older ones about each', async ({ signal }) => {
+it('founders ask other nodes about many namespaces at once', async ({ signal }) => {
   const namespaces = 30
-  const { groups, requests } = await runScenario<OtherNodesResult>('other-nodes', { others: 10, older: 2, namespaces }, signal)
+  const { groups, requests } = await runScenario<OtherNodesResult>('other-nodes', { others: 10, namespaces }, signal)
   expect(groups).toBe(namespaces)
-  for (const { isOlder, all, shared } of requests) {
-    // Alone, the roll call of each namespace needs two requests.
-    if (isOlder) expect(all).toBeGreaterThanOrEqual(2 * namespaces)
-    else expect(all).toBeLessThan(namespaces)
-    // A founder learns from its first question that a node is older.
-    if (isOlder) expect(shared).toBeLessThanOrEqual(3)
-  }
+  // Alone, the roll call of each namespace needs two requests.
+  for (const count of requests) expect(count).toBeLessThan(namespaces)
 })
 
 it.for([0, 5])('a founding waits only once for 10 of 30 nodes that fall silent %i s after its start', async (after, { signal }) => {

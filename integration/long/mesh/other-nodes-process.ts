@@ -8,22 +8,20 @@ import type { MeshNode } from '../../support/mesh/mesh-node.js'
 
 export interface OtherNodesSettings {
   readonly others: number
-  /** Number of those that do not know `Meet.forming`, as version 0.6.0. */
-  readonly older: number
   readonly namespaces: number
 }
 
 export interface OtherNodesResult {
   readonly groups: number
   /** Requests of the founders to each other node, without those of the DHT. */
-  readonly requests: ReadonlyArray<{ readonly isOlder: boolean, readonly all: number, readonly shared: number }>
+  readonly requests: readonly number[]
 }
 
-await playScenario(async ({ others, older, namespaces }: OtherNodesSettings): Promise<OtherNodesResult> => {
+await playScenario(async ({ others, namespaces }: OtherNodesSettings): Promise<OtherNodesResult> => {
   const mesh = await Mesh.create({ pings: false })
   const hub = await mesh.addNode('hub')
   for (let i = 1; i < others; i++) await mesh.addNode(`node ${i}`, [hub])
-  const requests = new Map(mesh.nodes.map(({ id }, i) => [id, { isOlder: i >= others - older, all: 0, shared: 0 }]))
+  const requests = new Map(mesh.nodes.map(({ id }) => [id, 0]))
   const founders: MeshNode[] = []
   for (const name of ['a', 'b', 'c']) founders.push(await mesh.addNode(name, [hub]))
   await mesh.clock.sleep(MINUTE)
@@ -32,11 +30,9 @@ await playScenario(async ({ others, older, namespaces }: OtherNodesSettings): Pr
     const { port } = (node.raft as RaftService).parts.node
     const request = port.request.bind(port)
     port.request = async (peer, body, options) => {
-      const [count, { meet }] = [requests.get(peer.toString()), body]
-      if (count !== undefined) count.all++
-      if (count !== undefined && meet?.forming !== undefined) count.shared++
-      // An older node skips the field that it does not know.
-      return await request(peer, count?.isOlder === true && meet !== undefined ? { ...body, meet: { ...meet, forming: undefined } } : body, options)
+      const count = requests.get(peer.toString())
+      if (count !== undefined) requests.set(peer.toString(), count + 1)
+      return await request(peer, body, options)
     }
   }
   const ids = await Promise.all(Array.from({ length: namespaces }, (_, i) => i).flatMap(i => {

@@ -3,7 +3,6 @@ import { NestFactory } from '@nestjs/core'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
-import { defer } from '../../../src/base/async/deferred.js'
 import { createNode } from '../../../src/index.js'
 import { CronHandler, QueueHandler, RAFTMESH_HANDLE, RAFTMESH_NODE, RaftmeshModule } from '../../../src/addons/nestjs/index.js'
 import { temporaryDirectory } from '../../../test/storage/support.js'
@@ -148,7 +147,7 @@ describe('the declared settings of a queue', () => {
     await handleOf(first).json().queue('mail').push('anna')
     await handleOf(first).setQuota({ keys: 1 })
     await first.close()
-    const handled = defer()
+    const handled = Promise.withResolvers<void>()
     const cluster = handleOf(await start(options, [provider(QueueHandler('mail', declared), () => { handled.resolve() })]))
     await handled.promise
     await cluster.setQuota({})
@@ -160,7 +159,7 @@ it('runs its handlers on an overridden handle, and lets them end when it closes'
   const cluster = handleOf(await start(await member()))
   const module = RaftmeshModule.forRoot(await member())
   module.providers?.push({ provide: RAFTMESH_HANDLE, useValue: cluster })
-  const [go, signals] = [defer(), [] as AbortSignal[]]
+  const [go, signals] = [Promise.withResolvers<void>(), [] as AbortSignal[]]
   const handler = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
     signals.push(signal)
     await go.promise
@@ -175,7 +174,7 @@ it('runs its handlers on an overridden handle, and lets them end when it closes'
   expect(signals.map(({ aborted }) => aborted)).toEqual([false, false])
   go.resolve()
   await closed
-  expect(await cluster.queue('mail').length()).toEqual({ ready: 1, taken: 0, dead: 0 })
+  expect(await cluster.queue('mail').counts()).toMatchObject({ ready: 1, taken: 0, dead: 0 })
 })
 
 it.each([false, true])('ends leaderships before the hooks of a shutdown, and locks after them: spawn %s', async spawn => {

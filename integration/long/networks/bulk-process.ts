@@ -32,13 +32,14 @@ const CALLERS = 40
 const { createNode } = await loadRaftmesh()
 const { dataDir, server, encryptionKey, work, isMember, values, valueBytes } = JSON.parse(process.argv[2]) as BulkPlan
 const keys = Array.from({ length: values }, (_, i) => `large/${i}`)
-const key = encryptionKey === undefined ? { admission: 'open' } as const : { encryptionKey }
+const key = encryptionKey === undefined ? {} : { encryptionKey }
+const access = encryptionKey === undefined ? { admission: 'open' } as const : key
 const timeouts = { request: 90_000 }
 const node = await createNode({ dataDir, listen: ['/ip4/0.0.0.0/tcp/4001'], bootstrap: server === undefined ? [] : [server] })
 
 async function serve (): Promise<void> {
   const snapshots = work === 'restore' ? { trailing: 1, threshold: 1, interval: 1_000 } : {}
-  const options = { ...key, bootstrap: { mode: 'force' }, snapshots } as const
+  const options = { ...access, bootstrap: { mode: 'force' }, snapshots } as const
   const [, , stored] = await Promise.all([BUSY, QUIET, STORED].map(async name => await node.join(name, options)))
   for (const name of keys) await stored.set(name, randomBytes(valueBytes))
   await stored.set('last', '')
@@ -46,7 +47,7 @@ async function serve (): Promise<void> {
   process.stdout.write(`${node.peerId.toString()}\n`)
 }
 
-const join = async (name: string): Promise<Cluster> => await node.join(name, { ...key, timeouts, role: 'learner', bootstrap: { mode: 'join' } })
+const join = async (name: string): Promise<Cluster> => await node.join(name, { ...access, timeouts, role: 'learner', bootstrap: { mode: 'join' } })
 const open = async (name: string): Promise<Client | Cluster> =>
   isMember === true ? await join(name) : node.client(name, { ...key, timeouts, peers: [server as string] })
 

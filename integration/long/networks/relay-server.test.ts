@@ -1,4 +1,3 @@
-import '../../../src/base/polyfill.js'
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { decodeKvResult, encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
+import { decodeKvResult, encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
 import { withStamp } from '../../../src/kv/leader/clock-keeper.js'
 import { HEAD_KEY, NOW_KEY } from '../../../src/kv/rules/clock.js'
 import { MAX_TICK_ENTRIES } from '../../../src/kv/rules/tick.js'
@@ -7,7 +7,7 @@ import { entry, keysIn } from '../../../test/machine/support.js'
 import { bytes, diskStore } from '../../../test/storage/support.js'
 import { percentile } from '../../../test/support/table.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
-import type { KvCommand, KvResult } from '../../../src/machine/index.js'
+import type { KvCommand, KvResult } from '../../../src/kv/index.js'
 
 const KEYS = 1_000_000
 /** The CPU time is measured for each part of this many keys. */

@@ -107,7 +107,7 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
   describe.each(['stream', 'stored snapshot'])('that gets a %s', kind => {
     async function joinSmall (state: State, free?: number, size?: number) {
       const offers = vi.spyOn(SnapshotSendQueue.prototype, 'send')
-      // The leader then acts as in a group with older members.
+      // The leader then sends a stored snapshot, as for a machine outside the store.
       if (kind !== 'stream') vi.spyOn(NEEDED_SETS, 'streamedSnapshots', 'get').mockReturnValue(Infinity as never)
       onTestFinished(() => { vi.restoreAllMocks() })
       const [{ namespace, key }, small] = [await found(state), await startSmall(free, size)]

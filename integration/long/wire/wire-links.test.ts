@@ -2,11 +2,16 @@ import type { LinkNode } from '../../wire/wire-link-nodes.js'
 import { clusterId, linkNode, linked } from '../../wire/wire-link-nodes.js'
 import { Inbox, introduce, wireNode } from '../../wire/wire-nodes.js'
 import { afterEach, describe, expect, it } from 'vitest'
+import { systemClock } from '../../../src/base/async/clock.js'
+import { silentLog } from '../../../src/base/log.js'
+import { guardMuxers } from '../../../src/mesh/libp2p/guarded-muxers.js'
+import { ConnectionMonitor } from '../../../src/mesh/peers/connection-monitor.js'
 import { FramedStream } from '../../../src/wire/stream/framed-stream.js'
 import { encodeBatches, encodeHello, decodeLinkFrame } from '../../../src/wire/link/link-frames.js'
 import { encodeGroupMessages } from '../../../src/wire/link/messages.js'
 import type { LinkFrame } from '../../../src/wire/link/pb/transport.js'
 import { TRANSPORT_PROTOCOL } from '../../../src/wire/index.js'
+import type { RaftComponents } from '../../../src/mesh/peers/raft-components.js'
 import type { LinkOptions } from '../../../src/wire/index.js'
 import type { WireNode } from '../../wire/wire-nodes.js'
 
@@ -188,9 +193,12 @@ describe('links', () => {
     await a.up(b)
   })
 
-  it('replace a connection that receives nothing', async () => {
-    const a = await start({ livenessMs: 20, deadMs: 60, abandonMs: 120 })
+  it('replace a connection that receives nothing', async ({ signal }) => {
+    const monitor = new ConnectionMonitor({ clock: systemClock, log: silentLog, signal })
+    const a = await start({ livenessMs: 20, deadMs: 60, checkSilent: async (used, holds) => await monitor.check(used, { kind: 'link', holds }) })
     const b = await start({ livenessMs: 20, deadMs: 60_000 })
+    // As raft() does. A link reopens its lanes at once, maybe on the connection that is closing.
+    for (const { node } of [a, b]) guardMuxers((node.components as unknown as RaftComponents).upgrader.getStreamMuxers().values())
     await linked(a, b)
     for (const s of b.node.libp2p.getConnections().flatMap(c => c.streams)) s.send = () => true
     await a.down(b)
@@ -199,12 +207,12 @@ describe('links', () => {
     expect(a.links.stats().abandoned).toBeGreaterThan(0)
   })
 
-  it('refuse another major version, with an error that says why', async () => {
+  it.each([[2, 0, 'not 2.0'], [1, 3, 'to 0.7.0 first']])('refuse version %i.%i, with an error that says why', async (major, minor, text) => {
     const a = await start()
     const { framed, replies, closed } = await raw(a)
-    framed.send([encodeHello('control', 2, 0)])
+    framed.send([encodeHello('control', major, minor)])
     const { refusal } = await replies.find(f => f.refusal !== undefined)
-    expect(refusal).toMatchObject({ code: 'ProtocolVersionError', message: expect.stringContaining('not 2.0') })
+    expect(refusal).toMatchObject({ code: 'ProtocolVersionError', message: expect.stringContaining(text) })
     await closed
     expect(a.links.stats()).toMatchObject({ refusalsOut: 1, malformed: 0 })
   })

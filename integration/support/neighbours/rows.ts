@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { TaskLimit } from '../../../src/scheduling/task-limit.js'
 import { CLIENT, namespaceOf, times } from './application.js'
 import type { Application, NodeKind } from './application.js'
 import type { BatchOperation, JoinOptions, KeyValue, StateMachine } from '../../../src/index.js'
@@ -49,8 +48,11 @@ async function fill (handle: KeyValue, count: number, more: { lease?: number, tt
 
 /** Makes `count` long calls, three at a time. All at once would outlast the timeout of a request, also without a bystander. */
 async function inTurns<T> (count: number, call: (n: number) => Promise<T>): Promise<T[]> {
-  const limit = new TaskLimit(3)
-  return await Promise.all(times(count, async n => await limit.run(async () => await call(n))))
+  // Without `TaskLimit`, because the benchmark runs this file with the library of another version.
+  const results: T[] = []
+  let next = 0
+  await Promise.all(times(3, async () => { for (let n = next++; n < count; n = next++) results[n] = await call(n) }))
+  return results
 }
 
 async function drain (source: AsyncIterable<unknown>): Promise<void> {
@@ -311,7 +313,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
     })],
     event: [members(async ({ handle }) => {
       const [queue, stop] = [handle.queue('q'), new AbortController()]
-      const untilEmpty = until(async () => (await queue.length()).ready === 0).finally(() => { stop.abort() })
+      const untilEmpty = until(async () => (await queue.counts()).ready === 0).finally(() => { stop.abort() })
       await Promise.all([untilEmpty, queue.consume(() => {}, { concurrency: 100, signal: stop.signal })])
     })]
   },

@@ -70,7 +70,7 @@ const methods: OverloadMethods = {
   },
   stored: async ({ namespace, operation, name }) => {
     const handle = handleOf(namespace)
-    return operation === 'set' ? (await handle.keys({ prefix: `${name}/` })).length : (await handle.queue(name).length()).ready
+    return operation === 'set' ? (await handle.keys({ prefix: `${name}/` })).length : (await handle.queue(name).counts()).ready
   },
   startBystander: async ({ namespace, ...options }) => { endBystander = await startBystander(handleOf(namespace), systemClock, options) },
   endBystander: async () => {
@@ -90,7 +90,7 @@ const methods: OverloadMethods = {
   },
   longestTurn: async () => (turns ??= watchTurns()).longestMs,
   compactHistory: async ({ namespace, revision }) => { await handleOf(namespace).compact(revision) },
-  serveHttp: async () => (await (await import('../../../src/addons/gateway/index.js')).serveHttp(node(), { secret: false })).url
+  serveHttp: async () => (await (await import('raftmesh/gateway')).serveHttp(node(), { secret: false })).url
 }
 
 Object.assign(served, methods)

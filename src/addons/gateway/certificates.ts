@@ -5,7 +5,7 @@ import { checkOptions } from '../../base/arguments.js'
 import { emitWarning } from '../../base/warn.js'
 import { Repeater } from '../../base/async/repeater.js'
 import { escapeLine } from '../../base/escape-line.js'
-import { tryDecodeText } from '../../base/text-file.js'
+import { decodeText } from '../../base/text-file.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
 import type { HttpServerOptions } from '../../api/api.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -29,7 +29,7 @@ export function checkPair (tls: NonNullable<HttpServerOptions['tls']>, option = 
     }
     if (text.includes('-----BEGIN')) continue
     const advice = option === 'tls' ? 'give the content of a PEM file, and not its name' : 'convert the file'
-    throw new InvalidArgumentError(`${option}.${name} is not in PEM format: ${advice}`)
+    throw new InvalidArgumentError(`${option}.${name} (--http-${name}) is not in PEM format: ${advice}`)
   }
   const pair = { cert: toPem(tls.cert), key: toPem(tls.key) }
   try {
@@ -41,7 +41,8 @@ export function checkPair (tls: NonNullable<HttpServerOptions['tls']>, option = 
       ? "the chain is in the wrong order. Put the server's own certificate first, and its issuers after it"
       : 'check that they belong together, are not swapped, and that the key has no passphrase'
     throw new InvalidArgumentError(
-      `The certificate and the key in the option ${option} cannot be used (${messageOf(cause)}): ${advice}`, { cause })
+      `The certificate and the key in the option ${option} (--http-cert, --http-key) cannot be used (${messageOf(cause)}): ${advice}`,
+      { cause })
   }
   return pair
 }
@@ -119,18 +120,16 @@ export class CertificateFiles {
 
 const readPair = async ({ cert, key }: Files): Promise<Pair> => ({ cert: await readPem(cert, 'cert'), key: await readPem(key, 'key') })
 
-async function readPem (path: string, name: keyof Files): Promise<string | Buffer> {
+async function readPem (path: string, name: keyof Files): Promise<string> {
   if (typeof path !== 'string' || path.includes('-----BEGIN')) {
     throw new InvalidArgumentError(`tlsFiles.${name} must be the path of a file: pass the content of a file in the option tls`)
   }
   try {
     const file = await stat(path)
     if (!file.isFile() || file.size > MAX_FILE_BYTES) throw new Error(`${path} is no regular file of at most ${MAX_FILE_BYTES} bytes`)
-    const bytes = await readFile(path)
-    // TLS skips the comments around a PEM block, so they may have any encoding.
-    return tryDecodeText(bytes) ?? bytes
+    return await decodeText(await readFile(path))
   } catch (cause) {
-    throw new InvalidArgumentError(`Cannot read tlsFiles.${name}: ${messageOf(cause)}`, { cause })
+    throw new InvalidArgumentError(`Cannot read tlsFiles.${name} (--http-${name}): ${messageOf(cause)}`, { cause })
   }
 }
 

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { readPackageFile } from './package-files.js'
 import { Reply } from './reply.js'
 
-const FOLDER = 'src/gateway/dashboard/'
+const FOLDER = 'src/addons/gateway/dashboard/'
 
 const types = {
   html: 'text/html; charset=utf-8',

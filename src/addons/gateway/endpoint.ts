@@ -57,8 +57,6 @@ interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undef
   readonly method: Method
   /** For example `/v1/queues/{name}`. A last parameter such as `{key*}` may contain slashes. */
   readonly path: string
-  /** Other paths of the same endpoint. */
-  readonly aliases?: readonly string[] | undefined
   /** Heading under which the description of the API lists it. */
   readonly tag: string
   readonly summary: string

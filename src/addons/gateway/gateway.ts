@@ -68,9 +68,7 @@ export function gatewayOfServer (node: GatewayNode, options: GatewayOptions | un
   const context = makeContext(node, options)
   const routes = new Routes(report, context.options.limits.requests)
   const requests = new RequestServer(context, isCrowded)
-  for (const endpoint of endpoints) {
-    for (const path of [endpoint.path, ...endpoint.aliases ?? []]) routes.add(endpoint.method, path, requests.responderOf(endpoint, path))
-  }
+  for (const endpoint of endpoints) routes.add(endpoint.method, endpoint.path, requests.responderOf(endpoint))
   addSessions(routes, context, requests)
   addHealthChecks(routes, context)
   routes.add('GET', '/openapi.json', () => json(context.openapi))

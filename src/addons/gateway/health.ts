@@ -1,4 +1,3 @@
-import { fitAdvice } from '../../api/advice.js'
 import { internalsOf } from '../../node/internals-of.js'
 import { nodeFailure } from '../../node/readiness/node-failure.js'
 import { withFaults } from '../../node/readiness/node-readiness.js'
@@ -27,7 +26,7 @@ export function checkReady (context: Context): Health {
   const reasons = internalsOf(raft).whyNotReady(missingIn(context)).filter(({ isUnused }) => isUnused !== true)
   return healthOf(reasons.map(({ namespace, why }): Reason => {
     if (namespace === undefined) return ['node', why]
-    return isNamed(context, namespace) ? [namespace, fitAdvice(withFaults(why, raft.joined(namespace)), 'http')] : [UNNAMED, why]
+    return isNamed(context, namespace) ? [namespace, withFaults(why, raft.joined(namespace))] : [UNNAMED, why]
   }))
 }
 

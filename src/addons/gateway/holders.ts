@@ -1,4 +1,4 @@
-/** The header with which a holder names the group of its lease ids and tokens. handle/outside-holders.ts has the rules. */
+/** The header with which a holder names the group of its lease ids and tokens. requests/handle/outside-holders.ts has the rules. */
 import { InvalidArgumentError } from '../../errors.js'
 import { whyEnded, writeForHolder } from '../../requests/handle/outside-holders.js'
 import { json } from './reply.js'

@@ -4,7 +4,6 @@ import {
   MembershipError, messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, QuotaExceededError, RaftMeshError,
   StorePermissionError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../../errors.js'
-import { fitAdvice } from '../../api/advice.js'
 import { json } from './reply.js'
 import { hideSecrets } from '../../secrets.js'
 import type { Reply } from './reply.js'
@@ -56,14 +55,14 @@ const statusOf = (error: unknown): number | undefined => {
 /** Returns name and message of an error after which the same request may succeed a moment later. Undefined for other errors. */
 export function describeTemporary (error: unknown): { name: string, message: string } | undefined {
   if (!PASSING.includes(statusOf(error) ?? 0)) return undefined
-  return { name: (error as Error).name, message: fitAdvice(messageOf(error), 'http') }
+  return { name: (error as Error).name, message: messageOf(error) }
 }
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
 export function errorResponse (error: unknown, report: (error: unknown) => void): Reply {
   if (error instanceof HttpError) {
     const outcome = error.name === BusyError.name ? 'refused' : undefined
-    return respond(error.status, error.name, fitAdvice(error.message, 'http'), outcome, error.headers, error.code)
+    return respond(error.status, error.name, error.message, outcome, error.headers, error.code)
   }
   if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error))
   const status = statusOf(error)
@@ -73,7 +72,7 @@ export function errorResponse (error: unknown, report: (error: unknown) => void)
   }
   const { name, outcome } = error as RaftMeshError
   const headers: Record<string, string> = PASSING.includes(status ?? 0) ? { 'Retry-After': '1' } : {}
-  return respond(status ?? 500, name, fitAdvice(messageOf(error), 'http'), outcome, headers)
+  return respond(status ?? 500, name, messageOf(error), outcome, headers)
 }
 
 function respond (

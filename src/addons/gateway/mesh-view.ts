@@ -1,4 +1,3 @@
-import { fitAdvice } from '../../api/advice.js'
 import { mainAddress } from '../../mesh/peers/describe-node.js'
 import { timeLimit } from '../../base/async/signals.js'
 import { whyUnready } from '../../node/readiness/node-readiness.js'
@@ -124,8 +123,8 @@ export class MeshView {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
       unready: whyUnready(cluster),
       relayed: own.relayed,
-      missingPath: own.missingPath === undefined ? undefined : fitAdvice(own.missingPath, 'cli'),
-      joinRefusal: own.joinRefusal === undefined ? undefined : fitAdvice(own.joinRefusal, 'cli'),
+      missingPath: own.missingPath,
+      joinRefusal: own.joinRefusal,
       quota: own.quota,
       backups: own.backups,
       otherGroups: otherGroups.length,

@@ -1,10 +1,9 @@
 import { z } from 'zod'
 import { isPromise } from '../../base/realms.js'
-import { InvalidArgumentError } from '../../errors.js'
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { defaultLimits } from '../../api/options.js'
 import { expiryOf, principalOf } from '../../access/tokens.js'
 import { accepts } from './accepts.js'
-import { Acquisitions } from '../../gateway/acquisitions.js'
 import { parseJsonBody, readBody } from './body.js'
 import { bearerOf } from './callers.js'
 import { retryLater } from './event-stream.js'
@@ -19,6 +18,7 @@ import { json, Reply } from './reply.js'
 import { busy, SharedLimit } from './shared-limit.js'
 import { UrlParser } from './url-parser.js'
 import { whenCleanedUp } from '../../recipes/shared/clean-up.js'
+import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
 import type { Caller } from './callers.js'
 import type { Endpoint } from './endpoint.js'
 import type { EventSource } from './event-stream.js'
@@ -27,6 +27,7 @@ import type { GatewayContext } from './gateway-context.js'
 import type { NamespaceAccess } from './namespace-access.js'
 import type { Client } from '../../api/api.js'
 import type { JsonShape } from '../../base/json-limits.js'
+import type { Clock } from '../../base/async/clock.js'
 
 const login = z.strictObject({ secret: z.string().max(1_000) })
 const MAX_LOGIN_BYTES = 2_000
@@ -52,6 +53,34 @@ const CROWDED = 'This node has no connections left for more requests: use anothe
 
 /** The limits for one kind of requests. */
 interface Lane { readonly running: SharedLimit, readonly rates: NamespaceRates | undefined, readonly starts: FairStarts }
+
+/** Longest delay of a stop, in ms. Without a leader, tickets and items end after their ttl. */
+const END_MS = 2_000
+
+/** The requests that acquire a lock or take items. Their callers do not know their leases yet, so only this node can end those. */
+class Acquisitions {
+  readonly #ending = new AbortController()
+  readonly #running = new Set<Promise<unknown>>()
+
+  constructor (private readonly clock: Clock) {}
+
+  async run<T> (client: Client, caller: AbortSignal, acquire: (signal: AbortSignal) => T | Promise<T>): Promise<T> {
+    using linked = new LinkedSignal([caller, this.#ending.signal])
+    linked.signal.throwIfAborted()
+    const result = acquire(linked.signal)
+    const ended = Promise.allSettled([result]).then(() => whenCleanedUp(client)).finally(() => this.#running.delete(ended))
+    this.#running.add(ended)
+    return await result
+  }
+
+  /** Refuses all present and later requests, and waits until they have given back their tickets and items. */
+  async end (): Promise<void> {
+    this.#ending.abort(new UnavailableError('This node is stopping: use another node'))
+    if (this.#running.size > 0) await untilSettled(this.clock, END_MS, this.whenEnded())
+  }
+
+  async whenEnded (): Promise<void> { await Promise.all(this.#running) }
+}
 
 /**
  * Carries out requests: finds out who the caller is, checks the parameters, and only then reads the body. So nobody without credentials can
@@ -84,9 +113,9 @@ export class RequestServer {
   }
 
   /** Returns the function that serves one path of an endpoint. */
-  responderOf (endpoint: Endpoint, path: string): Responder {
+  responderOf (endpoint: Endpoint): Responder {
     const contents = [endpoint.answers[200]?.body].flat()
-    const urls = new UrlParser(endpoint, path)
+    const urls = new UrlParser(endpoint)
     const lane = this.#lanes[endpoint.lane ?? 'requests']
     return async exchange => {
       const { request, connection } = exchange

@@ -7,12 +7,11 @@ import { errorResponse, HttpError } from './http-errors.js'
 import { isRead } from './exchange.js'
 import { pipelineOf } from './pipeline.js'
 import { judgeReadWithoutEtag } from './preconditions.js'
-import { checkHead } from '../../gateway/request-checks.js'
 import { discard, Reply } from './reply.js'
+import type { IncomingMessage } from 'node:http'
 import type { Method } from './endpoint.js'
 import type { Exchange, Responder } from './exchange.js'
 import type { Pipeline } from './pipeline.js'
-import type { IncomingMessage } from 'node:http'
 
 const METHODS: readonly Method[] = ['GET', 'PUT', 'POST', 'DELETE']
 /** A deeper path gets no link to the description of the API, because proxies refuse long headers. */
@@ -96,4 +95,27 @@ function folderWithoutSlash (incoming: IncomingMessage & { originalUrl?: string 
   // Express changes `url`, and keeps the first one in `originalUrl`. Hono leaves it as it is.
   const [, folder, query = ''] = /^(?=\/)[^?]*\/([^/?]+)(\?.*)?$/.exec(incoming?.originalUrl ?? incoming?.url ?? '') ?? []
   return folder === undefined ? undefined : `./${folder}/${query}`
+}
+
+/**
+ * Refuses a request whose headers no route can accept.
+ *
+ * @throws HttpError
+ */
+function checkHead ({ request, incoming }: Exchange): void {
+  // A proxy and the gateway could believe different lines (RFC 9112, section 3.2).
+  if (countHosts(incoming?.rawHeaders) > 1) {
+    throw new HttpError(400, 'InvalidArgumentError', 'The request has more than one Host header: send exactly one')
+  }
+  // RFC 9110, section 14.5. Other methods must ignore this header.
+  if (request.method === 'PUT' && request.headers.has('content-range')) {
+    throw new HttpError(400, 'InvalidArgumentError', 'PUT cannot change a part of a value: send the whole value, without Content-Range')
+  }
+}
+
+/** Node keeps only the first `Host` in `headers`. Imitations of a request may lack `rawHeaders`. */
+function countHosts (rawHeaders: readonly string[] = []): number {
+  let count = 0
+  for (let i = 0; i < rawHeaders.length; i += 2) if (rawHeaders[i].length === 4 && rawHeaders[i].toLowerCase() === 'host') count++
+  return count
 }

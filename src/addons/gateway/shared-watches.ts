@@ -1,5 +1,4 @@
 import { nextTurn } from '../../base/async/clock.js'
-import { defer } from '../../base/async/deferred.js'
 import { encodeEvent, encodeProgress } from './event-stream.js'
 import type { ServerEvent } from './event-stream.js'
 import type { SharedClient } from './shared-clients.js'
@@ -82,7 +81,7 @@ export class SharedWatches {
   /** Resolves with the next changes of a watch. If it moves on without any, ends it there and resolves with none. */
   async #nextProgress (watch: Watch): Promise<readonly WatchEvent[]> {
     const start = watch.revision
-    const quiet = defer<readonly WatchEvent[]>()
+    const quiet = Promise.withResolvers<readonly WatchEvent[]>()
     const check = (): void => {
       if (watch.revision === start) return
       quiet.resolve([])

@@ -21,8 +21,7 @@ export class UrlParser {
   readonly #queries = new Map<string, ParsedQuery>()
   readonly #positions: ParamPositions
 
-  /** @param path - such as `/v1/queues/{name}` */
-  constructor (private readonly endpoint: Endpoint, private readonly path: string) { this.#positions = positionsIn(path) }
+  constructor (private readonly endpoint: Endpoint) { this.#positions = positionsIn(endpoint.path) }
 
   /** @throws InvalidArgumentError or ZodError for a wrong parameter */
   parse (text: string): Pick<ParsedQuery, 'ns' | 'query'> & { params: PathParams } {
@@ -32,9 +31,9 @@ export class UrlParser {
   }
 
   #parseQuery (url: URL): ParsedQuery {
-    const { endpoint, path } = this
+    const { endpoint } = this
     const { ns, ...parameters } = parametersOf(url)
-    const { pathEncoding } = hasNames(path) ? pathEncodingQuery.parse(parameters) : {}
+    const { pathEncoding } = hasNames(endpoint.path) ? pathEncodingQuery.parse(parameters) : {}
     if (pathEncoding !== undefined) delete parameters['pathEncoding']
     const given = endpoint.scope === 'node' && ns !== undefined ? { ...parameters, ns } : parameters
     // In a read, an empty parameter is absent, unless it has a meaning of its own.

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { checkBoolean } from '../../base/arguments.js'
-import { defer } from '../../base/async/deferred.js'
 import { whenAborted } from '../../base/async/signals.js'
 import { asError, InvalidArgumentError } from '../../errors.js'
 import { until } from '../../node/stop/end-work.js'
@@ -92,7 +91,7 @@ export class Workers implements OnApplicationBootstrap {
 
   async #runQueue (handler: Handler, signal: AbortSignal): Promise<void> {
     // The consumer does not wait for room, because it may be the one that makes it.
-    const noRoom = defer()
+    const noRoom = Promise.withResolvers<void>()
     const written = Promise.all(settingWrites(this.handle, handler, signal).map(async write => {
       await this.running.whenServed(handler.label, write, noRoom.resolve)
     }))

@@ -131,7 +131,8 @@ export class PoolAdmin {
       if (after.state !== target.state) found = await this.#directory.change(name, found, after, { signal })
       if (found === undefined) return undefined
       if (after.state === 'deleted') return true
-      waitsFor('its group does not respond. The deletion goes on when it does. If its majority is lost for good, delete it with force')
+      waitsFor('its group does not respond. The deletion goes on when it does. If its majority is lost for good, ' +
+        'delete it with force (--force, or force=true)')
       await this.#until(name, found, ({ state }) => state !== 'deleting', signal)
       return undefined
     })
@@ -263,7 +264,7 @@ export class PoolAdmin {
             `and ${short} of its nodes are short of disk space. Enlarge their disks, delete data, or add nodes`)
         }
         throw new UnavailableError(`a namespace with ${replicas} replicas needs ${majority(replicas)} nodes that are up, ` +
-          `and the pool has ${peers.length}. Start more nodes, or make a pool with replicas: 1`)
+          `and the pool has ${peers.length}. Start more nodes, or make a pool with replicas: 1 (--replicas 1)`)
       }
       for (const node of chosen) node.copies++
       const nodes = self !== undefined && peers.includes(self) ? [self, ...without(peers, [self])] : peers

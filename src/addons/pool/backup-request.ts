@@ -4,6 +4,7 @@ import { pause } from '../../base/async/signals.js'
 import { BACKUP_REQUEST, BACKUP_RESULTS, backupTasksOf } from './backup-rows.js'
 import { PLACEMENTS, PRESENCE } from './directory.js'
 import { despiteOutage } from './wait.js'
+import { listFirst } from '../../base/list-first.js'
 import type { BackupResult } from './backup-rows.js'
 import type { Directory, Placement, Presence } from './directory.js'
 import type { Lease, PoolBackupOptions, PoolBackupProgress, TxnOperation } from '../../api/api.js'
@@ -58,7 +59,7 @@ export class BackupRequest {
     ])
     const makers = [...presence].flatMap(([peer, { value }]) => value.backups === undefined ? [] : peer)
     if (this.#number === undefined && makers.length === 0) {
-      throw new BackupError(`No node of ${directory.pool} that is up makes backups: give the nodes the option backups`)
+      throw new BackupError(`No node of ${directory.pool} that is up makes backups: give the nodes the option backups (--backup-to)`)
     }
     const number = await this.#ask(makers, signal)
     if (this.#open === undefined) {
@@ -105,8 +106,7 @@ export class BackupRequest {
   }
 
   #incomplete (failures: ReadonlyArray<[string, string]>): Error {
-    const causes = failures.slice(0, 3).map(([name, failure]) => `${name}: ${failure}`).join('; ')
-    return new BackupError(`${failures.length} of ${this.#total} namespaces of ${this.directory.pool} got no backup. ${causes}` +
-      (failures.length > 3 ? `; and ${failures.length - 3} more` : ''))
+    const causes = listFirst(failures.map(([name, failure]) => `${name}: ${failure}`), 3, '; ')
+    return new BackupError(`${failures.length} of ${this.#total} namespaces of ${this.directory.pool} got no backup. ${causes}`)
   }
 }

@@ -186,7 +186,7 @@ export class CopyAdoption {
     return { revision: 0, leaseMs: 0 }
   }
 
-  /** A caller of an older release does not compare command sets, and a node may have been rolled back since the call. */
+  /** A node may have been rolled back since the call. */
   async #cancelForOldNodes (assigned: Versioned<Placement>, { nodes }: Adoption, signal: AbortSignal): Promise<boolean> {
     const { ports: { self, log }, directory } = this.copy
     const old = await directory.oldNodes(without(nodes, [self]), { signal })

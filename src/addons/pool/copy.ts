@@ -2,7 +2,6 @@ import { ForeignClusterError, NamespaceDeletedError } from '../../errors.js'
 import { CopyAdoption } from './copy-adoption.js'
 import { CopyHealth, WORKING } from './copy-health.js'
 import { deleted, namedIn, NODES, without } from './directory.js'
-import { expel } from '../../pool/expel.js'
 import { backupsOfCopy } from './host-backups.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
@@ -10,6 +9,7 @@ import { withHooks } from '../../api/pool-hooks.js'
 import { isTransient } from '../../base/failures.js'
 import { keyOption } from '../../api/protections.js'
 import { checkQuota } from '../../api/validate.js'
+import { majority } from '../../raft/quorum.js'
 import type { CopyCondition } from './copy-health.js'
 import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
@@ -336,4 +336,27 @@ async function carryOut (cluster: Cluster, step: Step, options: { signal: AbortS
   else if (step.type === 'replace') await cluster.replace(step.old, step.peer, options)
   else if (step.type === 'remove') await cluster.removeServer(step.peer, options)
   else if (step.type === 'hand-over') await cluster.transferLeadership(undefined, { signal: options.signal })
+}
+
+interface Expelling { readonly self: string, readonly rights: Pick<PoolRights, 'isBanned'>, readonly replicas: number }
+
+/**
+ * Takes one step to remove a node that the directory has shut out, because a member has every right. Resolves with false if there is none
+ * to take. A majority of the replicas always stays: until a repair has made other copies, the node may be needed for the data.
+ */
+async function expel (cluster: Cluster, { self, rights, replicas }: Expelling, signal: AbortSignal): Promise<boolean> {
+  const members = cluster.members()
+  const banned = members.find(({ peer }) => rights.isBanned(peer.toString()))
+  if (banned === undefined || rights.isBanned(self)) return false
+  if (!cluster.isLeader()) {
+    const leader = cluster.leader()
+    const mayLead = members.some(({ peer, voter }) => voter && peer.toString() === self)
+    if (!mayLead || leader === undefined || !rights.isBanned(leader.toString())) return false
+    // A banned leader cannot read the directory, so it would carry out no move.
+    await cluster.transferLeadership(self, { signal })
+    return true
+  }
+  if (banned.voter && members.filter(({ voter }) => voter).length <= majority(replicas)) return false
+  await cluster.removeServer(banned.peer, { force: true, signal })
+  return true
 }

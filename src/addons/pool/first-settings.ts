@@ -16,6 +16,6 @@ export function checkHasSettings (namespace: string, given: PoolNamespaceSetting
   }
   if (given.quota !== undefined && !isSameQuota(given.quota, quota)) {
     throw new ConflictError(`${namespace} exists already, and was not created with this quota: ` +
-      'leave the quota out, and change it with setQuota()')
+      'leave the quota out, and change it with setQuota(), "raftmesh quota" or PUT /v1/quota')
   }
 }

@@ -105,7 +105,7 @@ export class Guard implements PoolRights {
     }, signal)
   }
 
-  /** Publishes the rules whenever the policy, the members or the nodes change. All members do, because the leader may be too old for it. */
+  /** Publishes the rules whenever the policy, the members or the nodes change. Every member of the directory does that. */
   async #derive (cluster: Cluster, signal: AbortSignal): Promise<never> {
     const rounds = loop(this.init.ports, `the publishing of the rules of ${this.pool}`, async limit => await this.#publish(cluster, limit))
     const kick = (): void => { rounds.kick() }

@@ -156,7 +156,7 @@ export class Host {
     return { name, zone, backups, addresses: addresses(), draining: before?.draining, ...OWN_RELEASE }
   }
 
-  /** Without a presence, the node counts as down and then as lost, also for a planner of an older version. */
+  /** Without a presence, the node counts as down and then as lost. */
   async #recordFailure (failed: Pick<NodeRecord, 'failure' | 'lost'>, signal: AbortSignal): Promise<number> {
     const { ports: { self }, directory } = this.init
     this.#resign()
@@ -186,7 +186,8 @@ export class Host {
     await client.txn({ compare: [{ key: SETTINGS, exists: false }], then: [{ type: 'set', key: SETTINGS, value }] }, { signal })
     const { replicas } = (await directory.read<Settings>(SETTINGS, { signal }) as Versioned<Settings>).value
     if (options.replicas !== undefined && options.replicas !== replicas) {
-      const error = new ConflictError(`The pool has ${replicas} replicas, which cannot change: set the option replicas to ${replicas}`)
+      const error = new ConflictError(`The pool has ${replicas} replicas, which cannot change: ` +
+        `set the option replicas (--replicas) to ${replicas}`)
       logFailure(log, { kind: 'group', source: directory.pool, message: `the option replicas: ${options.replicas} is ignored`, error })
     }
     await memory.set(REPLICAS, String(replicas))

@@ -1,6 +1,7 @@
 import { ForeignClusterError, NamespaceDeletedError } from '../../errors.js'
 import { pause } from '../../base/async/signals.js'
 import { loop } from './loop.js'
+import { shell } from '../../base/shell.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
 import type { GroupBinding } from '../../api/pool-hooks.js'
@@ -109,7 +110,8 @@ export class DirectoryIdentity implements GroupBinding {
     if (id !== this.id || this.failure !== undefined) return this.failure !== undefined
     if (this.#served === undefined) this.id = undefined
     else {
-      this.failure = new NamespaceDeletedError(`The pool ${this.pool} was destroyed. To begin a new one, call node.pool() again`)
+      this.failure = new NamespaceDeletedError(`The pool ${this.pool} was destroyed. To begin a new one, ` +
+        'restart its nodes, or call node.pool() again')
     }
     this.exists = false
     this.#chosen = this.#served = undefined
@@ -122,7 +124,7 @@ export class DirectoryIdentity implements GroupBinding {
   foreign (otherId: string): ForeignClusterError {
     return new ForeignClusterError(`The directory of the pool ${this.pool} is cluster ${this.id}, and none of its members responds. ` +
       `Another directory of this name does. Start the missing nodes. If the pool was restored on purpose, open it again with ` +
-      `directory.clusterId '${otherId}'`)
+      `directory.clusterId '${otherId}' ` + shell`(--pool-cluster ${otherId})`)
   }
 
   get #keys (): ResolvedPoolOptions['keys'] { return this.options.keys }

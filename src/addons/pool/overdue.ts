@@ -36,7 +36,7 @@ export function overdueAlarms (overdue: Overdue | undefined, rows: Rows): string
     names.push(name)
   }
   return [
-    ...alarm(deleting, 'The deletion does not end', 'Start the nodes of the namespace, or delete it with force.'),
+    ...alarm(deleting, 'The deletion does not end', 'Start the nodes of the namespace, or delete it with force (--force, or force=true).'),
     ...alarm(kept, 'A node does not drop its old copy', 'Check the logs and disks of the nodes.')
   ]
 }

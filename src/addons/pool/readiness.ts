@@ -71,7 +71,7 @@ export class PoolReadiness {
       const { replicas } = settings
       const { replicas: wanted = replicas } = this.init.options
       if (purpose === 'ready' && (node ?? self) === self && wanted !== replicas) {
-        return ofPool(`it has ${replicas} replicas, which cannot change: set the option replicas to ${replicas}`)
+        return ofPool(`it has ${replicas} replicas, which cannot change: set the option replicas (--replicas) to ${replicas}`)
       }
       const nodes = { replicas, records, presence, tolerance: toleranceFor(purpose, { replicas, records, presence }) }
       // The other groups are still empty, or their data is not wanted any more.

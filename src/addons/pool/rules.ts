@@ -11,7 +11,7 @@ export interface Rules {
   readonly others: Role
 }
 
-/** The rules of a directory whose members are all too old to publish any. */
+/** The rules of a directory that has not published any. */
 export const OPEN_RULES: Rules = { roles: {}, others: 'write' }
 
 /**

@@ -1,11 +1,11 @@
 import { NO_NODE_FACTS, safetyOf } from '../../base/group-safety.js'
 import { isUnderWay } from './adoption.js'
-import { backupStatusOf } from '../../pool/backup-status.js'
 import { without } from './directory.js'
-import { diskAlarms } from '../../pool/disk-alarms.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { giversOf, plan } from './planner.js'
-import type { Contents, Placement, Presence } from './directory.js'
+import { mebibytes } from '../../base/values.js'
+import { listFirst } from '../../base/list-first.js'
+import type { Contents, NodeRecord, Placement, Presence } from './directory.js'
 import type { PlannedNamespace, PlannedNode } from './planner.js'
 import type { PoolNode, PoolStatus } from '../../api/api.js'
 import type { Absence, Shortage } from '../../base/group-safety.js'
@@ -14,6 +14,34 @@ import type { Absence, Shortage } from '../../base/group-safety.js'
 const MOVES_PER_NODE = 8
 /** Maximum number of namespaces in each list of a status. */
 const MAX_LISTED = 100
+/** Number of names in an alarm. */
+const MAX_NAMED = 5
+
+/** Returns the state of a pool's backups with its alarms. Undefined if no node makes backups. */
+function backupStatusOf (contents: Contents): { backups: NonNullable<PoolStatus['backups']>, alarms: string[] } | undefined {
+  const { records, presence, placements } = contents
+  const reports = [...presence.values()].flatMap(({ value }) => value.backups ?? [])
+  if (reports.length === 0 && ![...records.values()].some(({ value }) => value.backups === true)) return undefined
+  const isReady = (name: string): boolean => placements.get(name)?.value.state === 'ready'
+  const failing = [...new Set(reports.flatMap(({ names }) => names))].filter(isReady).sort()
+  // A node names only the first ones.
+  const failingCount = Math.max(failing.length, ...reports.map(({ names, count }) => count > names.length ? count : 0))
+  const unserved = [...placements].flatMap(([name, { value: { state, nodes } }]) => {
+    return state === 'ready' && !nodes.some(peer => presence.get(peer)?.value.backups !== undefined) ? name : []
+  })
+  const failure = reports.find(report => report.failure !== undefined)?.failure
+  const alarms = [
+    ...failingCount === 0
+      ? []
+      : [`The backups of ${listFirst(failing, MAX_NAMED, ', ', failingCount)} are overdue or failing: ` +
+        (failure ?? 'see the logs of their nodes')],
+    ...unserved.length === 0
+      ? []
+      : [`No node that is up makes backups of ${listFirst(unserved, MAX_NAMED)}. Start all nodes with the same target for backups`]
+  ]
+  const behind = [...new Set([...failing, ...unserved])].sort()
+  return { backups: { behind: behind.slice(0, MAX_LISTED), behindCount: behind.length + failingCount - failing.length }, alarms }
+}
 
 export function plannedNodes ({ records, presence }: Pick<Contents, 'records' | 'presence'>): PlannedNode[] {
   return [...records].map(([peer, { value: { name, zone, draining = false, lost = false } }]) => {
@@ -120,4 +148,24 @@ function viewNode ({ peer, zone, state, draining }: PlannedNode, { records, pres
   const { name, failure } = records.get(peer)?.value ?? {}
   const { disk, diskStalled, failedCount: failedCopies } = presence.get(peer)?.value ?? {}
   return { peer, name, zone, state, draining, copies, disk, diskStalled, failedCopies, failure }
+}
+
+/** Returns the alarms for the disk and the copies of one node. `presence` is undefined while the node is down. */
+function diskAlarms (peer: string, { name = peer, failure }: NodeRecord, presence: Presence | undefined): string[] {
+  if (presence === undefined) {
+    if (failure === undefined) return []
+    return [`The store of node ${name} has failed (${failure}). Its copies do not count. Mend its disk and restart it, or drain it`]
+  }
+  const { diskStalled, disk, failed = [], failedCount = 0 } = presence
+  const alarms: string[] = []
+  if (diskStalled === true) alarms.push(`The disk of node ${name} does not finish its writes, so its copies do not count. Check that disk`)
+  if (disk !== undefined && disk.state !== 'ok') {
+    alarms.push(`The disk of node ${name} is ${disk.state === 'full' ? 'full' : 'short of space'}: it has ${mebibytes(disk.freeBytes)} ` +
+      `free, and its reserve is ${mebibytes(disk.reserveBytes)}. Enlarge it, delete data, or add a node with room`)
+  }
+  if (failedCount > 0) {
+    alarms.push(`${failedCount === 1 ? 'A copy has' : `${failedCount} copies have`} failed on node ${name} ("${failed[0]}": ` +
+      `${presence.failure ?? ''}). The pool replaces a copy that does not recover, if another node can take it`)
+  }
+  return alarms
 }

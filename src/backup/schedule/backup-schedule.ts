@@ -417,7 +417,7 @@ export class BackupSchedule implements ScheduledBackups {
     return { record, ageMs, isDue, ...troubles, isAble: this.#isAble, isBusy: this.#isBusy, request: this.#request }
   }
 
-  /** Returns the reports of the members that respond. Those of older versions refuse the request. */
+  /** Returns the reports of the members that respond. */
   async #exchange (isDue: boolean, signal: AbortSignal): Promise<Map<string, BackupReport>> {
     const { members, exchange, log } = this.init
     const reports = new Map<string, BackupReport>()

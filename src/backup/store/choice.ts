@@ -23,7 +23,8 @@ export function chooseGroup (backups: readonly ListedBackup[], clusterId?: strin
   })
   const [{ namespace }] = chosen
   const doubt = newest.length > 1 ? `${newest.length} groups have backups of ${namespace}` : `It is not certain that ${namespace} has ended`
-  throw new ConflictError(`${doubt}: ${groups.join(', ')}. Choose one by its cluster id, or store a choice with "raftmesh backup choose"`)
+  throw new ConflictError(`${doubt}: ${groups.join(', ')}. Choose one by its cluster id (--cluster ID), ` +
+    'or store a choice with "raftmesh backup choose"')
 }
 
 /** An operator's choice among the backups of a namespace. The beginning of a cluster id or of a file name is enough. */

@@ -1,7 +1,6 @@
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { systemClock } from '../../base/async/clock.js'
-import { defer } from '../../base/async/deferred.js'
 import { abortReason, whenAborted } from '../../base/async/signals.js'
 import { socketLookup } from '../../base/host-lookups.js'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
@@ -59,7 +58,7 @@ export async function exchange ({ method, url, headers, body, timeoutMs, signal,
         signal?.throwIfAborted()
         if (isDone()) return onActivity?.()
         if (failure !== undefined) throw failure
-        const woken = defer()
+        const woken = Promise.withResolvers<void>()
         wake = woken.resolve
         await woken.promise
       }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { tryDecodeText } from '../../base/text-file.js'
+import { decodeText } from '../../base/text-file.js'
 import { filePath } from '../../base/typed-path.js'
 import { BackupStoreError } from '../../errors.js'
 import { firstSet } from './s3-address.js'
@@ -27,12 +27,11 @@ export async function loadCredentials (env: Variables, profile: string | undefin
     return credentialsOf(name => env[name], 'the environment')
   }
   const file = firstSet(env, 'AWS_SHARED_CREDENTIALS_FILE') ?? join(firstSet(env, 'HOME') ?? homedir(), '.aws', 'credentials')
-  const bytes = await readFile(filePath(file)).catch((error: unknown) => {
-    throw new BackupStoreError(`No credentials for S3: cannot read ${file} (${(error as NodeJS.ErrnoException).code}). ${ADVICE}`)
+  const text = await readFile(filePath(file)).then(decodeText).catch((error: NodeJS.ErrnoException) => {
+    throw new BackupStoreError(`No credentials for S3: cannot read ${file} (${error.code ?? error.message}). ${ADVICE}`)
   })
   const name = profile ?? firstSet(env, 'AWS_PROFILE') ?? 'default'
-  // A comment may be in any encoding, because the values are ASCII.
-  const values = sectionOf(tryDecodeText(bytes) ?? bytes.toString('latin1'), name)
+  const values = sectionOf(text, name)
   return credentialsOf(key => values.get(key), `the profile "${name}" of ${file}`)
 }
 

@@ -10,7 +10,7 @@ export class Fifo<T> {
   push (item: T): void { this.#items.push(item) }
 
   shift (): T | undefined {
-    if (this.length === 0) return undefined
+    if (this.#head === this.#items.length) return undefined
     const item = this.#items[this.#head]
     // A queue that is never empty would keep its last thousand items in memory.
     this.#items[this.#head++] = undefined

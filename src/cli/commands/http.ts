@@ -1,11 +1,10 @@
 import { stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../../errors.js'
 import { isOwnPublicFile, openToOthers } from '../../base/owner-only.js'
-import { tryDecodeText } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
 import { shell } from '../../base/shell.js'
 import { UsageError } from '../usage-error.js'
-import { readBytes, readText, refuseSecretAsPath } from '../input-file.js'
+import { readText, refuseSecretAsPath } from '../input-file.js'
 import type { OptionSpec, Parsed } from '../command.js'
 import type { HttpServerOptions } from '../../addons/gateway/index.js'
 
@@ -99,13 +98,11 @@ async function tlsOf (parsed: Parsed): Promise<Pick<HttpServerOptions, 'tls' | '
   return areFiles ? { tlsFiles: { cert, key } } : { tls }
 }
 
-async function readPem (path: string, what: string): Promise<string | Buffer> {
-  const bytes = await readBytes(path, `the ${what} in`)
-  // TLS skips the comments around a PEM block, so they may have any encoding.
-  const text = tryDecodeText(bytes)
+async function readPem (path: string, what: string): Promise<string> {
+  const text = await readText(path, `the ${what} in`)
   // Node would start a server that fails every handshake.
-  if (text?.trim() === '') throw new InvalidArgumentError(`The ${what} file ${path} is empty: write the ${what} into it, in PEM format`)
-  return text ?? bytes
+  if (text.trim() === '') throw new InvalidArgumentError(`The ${what} file ${path} is empty: write the ${what} into it, in PEM format`)
+  return text
 }
 
 /** A read-only file only gets a warning, because Docker and Kubernetes mount secrets so, readable for everybody in the container. */

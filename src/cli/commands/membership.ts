@@ -1,8 +1,8 @@
 import { MAX_MEMBER_WAIT_MS, MAX_VERIFY_MS } from '../../api/presets.js'
-import { InvalidArgumentError, isError } from '../../errors.js'
+import { InvalidArgumentError } from '../../errors.js'
 import { leftText } from '../left-text.js'
 import { printLines, table, toJson } from '../output.js'
-import { WITHOUT_SPLIT } from '../../api/ready-options.js'
+import { WHOLE_TIMEOUT, WITHOUT_SPLIT } from '../../api/ready-options.js'
 import { READY_MS, timeoutUpTo } from '../reach.js'
 import { reach, rights } from '../shared-options.js'
 import { withClient } from '../with-client.js'
@@ -79,12 +79,8 @@ async function verifyMembers (client: Client, parsed: Parsed, { signal, output, 
 async function waitUntilReady (client: Client, parsed: Parsed, context: Context): Promise<number> {
   const { signal, output, json, node } = context
   const { timeoutMs, spentMs = 0, onProgress } = limitsOf(parsed, context, READY_MS, `waiting for ${client.namespace}`)
-  const limits = { signal, timeout: Math.max(1, timeoutMs - spentMs), [WITHOUT_SPLIT]: true }
-  await client.ready({ ...limits, member: node, onProgress }).catch((error: unknown) => {
-    // The client knows only the time that was left for it.
-    if (isError(error)) error.message = error.message.replace(/(?<= is not ready after )\d+(?= ms: )/, String(timeoutMs))
-    throw error
-  })
+  const limits = { signal, timeout: Math.max(1, timeoutMs - spentMs), [WITHOUT_SPLIT]: true, [WHOLE_TIMEOUT]: timeoutMs }
+  await client.ready({ ...limits, member: node, onProgress })
   output.out(json ? toJson({ ready: true, node }) : `${client.namespace} is ready on ${node}`)
   return 0
 }

@@ -7,7 +7,6 @@ import { FORMS, parseSize } from '../../base/values.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
 import { httpOptions, httpServerOptions, metricsServerOptions } from './http.js'
-import { backupOptionsOf, startBackupOptions } from './start-backups.js'
 import { poolOptionsOf, startPoolOptions } from './start-pool.js'
 import { relayOptionsOf, startRelayOptions } from './start-relay.js'
 import { commandLogger } from '../logger.js'
@@ -19,17 +18,31 @@ import { keyFile } from '../shared-options.js'
 import { watchLeaderless } from '../leaderless.js'
 import { systemClock } from '../../base/async/clock.js'
 import { shell } from '../../base/shell.js'
-import { fitAdvice } from '../../api/advice.js'
 import { hideSecretsInLog } from '../../secrets.js'
 import { checkLocalOnly, furtherReach } from '../../mesh/local-only.js'
 import { keyOption } from '../../api/protections.js'
-import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import type { BackupOptions, BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
 import type * as NodeDescriptions from '../../mesh/peers/describe-node.js'
-import type { Multiaddr } from '@multiformats/multiaddr'
 
 const ONLY_THIS = 'For that one start, give no other --namespace'
+
+/** Options of `start` for scheduled backups. */
+const startBackupOptions = {
+  'backup-to': { type: 'string', value: 'PLACE', help: 'back up all namespaces regularly to this directory or s3://bucket/prefix' },
+  'backup-every': { type: 'string', value: 'MS', help: 'with --backup-to: time between two backups, such as 15m (default 1h)' },
+  'backup-keep': { type: 'string', value: 'KEEP', help: 'with --backup-to: number of backups to keep, or an age such as 30d (default all)' }
+} as const satisfies Record<string, OptionSpec>
+
+function backupOptionsOf (parsed: Parsed): BackupOptions | undefined {
+  const to = parsed.text('backup-to')
+  if (to !== undefined) return { to, every: parsed.number('backup-every'), keep: parsed.text('backup-keep') }
+  const stray = ['backup-every', 'backup-keep'].find(name => parsed.text(name) !== undefined)
+  if (stray !== undefined) throw new UsageError(`--${stray} needs --backup-to, such as --backup-to /var/backups/raftmesh`, 'start')
+  return undefined
+}
 
 /** Runs a node until `signal` aborts or the node fails, then shuts down cleanly; returns the exit code. */
 export async function runStart (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
@@ -268,7 +281,7 @@ type Tell = (event: string, fields: Record<string, unknown>, text: () => string[
 function teller (output: Output, json: boolean): Tell {
   return (event, fields, text) => {
     if (json) output.out(toLogJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...fields }))
-    else for (const line of text()) output.out(hideSecretsInLog(fitAdvice(line, 'cli')))
+    else for (const line of text()) output.out(hideSecretsInLog(line))
   }
 }
 

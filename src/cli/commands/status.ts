@@ -1,4 +1,3 @@
-import { fitAdvice } from '../../api/advice.js'
 import { NotAuthorizedError } from '../../errors.js'
 import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { isShuttingDown } from '../../base/group-safety.js'
@@ -75,7 +74,7 @@ function backupRows (backups: BackupStats | undefined): string[][] {
     ...rivalry === undefined ? [] : [['backup rivalry', rivalry]],
     ...lastFailure === undefined
       ? []
-      : [['backup failure', `${new Date(lastFailure.at).toISOString()} on ${lastFailure.peer}: ${fitAdvice(lastFailure.message, 'cli')}`]]
+      : [['backup failure', `${new Date(lastFailure.at).toISOString()} on ${lastFailure.peer}: ${lastFailure.message}`]]
   ]
 }
 
@@ -133,8 +132,8 @@ function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): strin
       : [['machine', `version ${stats.machineVersion}, and this member knows ${stats.knownMachineVersion}`]],
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
-  if (stats.joinRefusal !== undefined) lines.push('', `NOT ADMITTED: ${fitAdvice(stats.joinRefusal, 'cli')}`)
-  if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)
+  if (stats.joinRefusal !== undefined) lines.push('', `NOT ADMITTED: ${stats.joinRefusal}`)
+  if (stats.missingPath !== undefined) lines.push('', `No leader here: ${stats.missingPath}`)
   if (stats.hasGivenWay === true) {
     lines.push('', `WAITING: this group has given way to cluster ${stats.waitsFor}, and its nodes move once that one has the data. ` +
       'If that group is lost, see docs/reference/merges.md')

@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
-import { fitAdvice } from '../../api/advice.js'
 import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
@@ -45,7 +44,7 @@ export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command[
 export function problemsOf (stats: ClusterStats): string[] {
   const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups, quota } = stats
   return [
-    ...stats.joinRefusal === undefined ? stateProblems(state, leader !== undefined) : [fitAdvice(stats.joinRefusal, 'cli')],
+    ...stats.joinRefusal === undefined ? stateProblems(state, leader !== undefined) : [stats.joinRefusal],
     diskStalled === true && 'the disk of this node does not finish its writes',
     stats.machineHang,
     ...faults,
@@ -76,7 +75,7 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
   const leaders = new Map<string, string>()
   const check = async (namespace: string): Promise<Health> => {
     try {
-      const encryptionKey = keyFor(node.greeting?.keyIds?.[namespace])
+      const encryptionKey = keyFor(node.greeting?.keyIds[namespace])
       await using client = await node.client(namespace, { encryptionKey, timeoutMs: requestTimeout(parsed), signal })
       const stats = await client.stats({ signal })
       const names = stats.leader === undefined ? new Map<string, string>() : await nodeNames(client, signal)
@@ -158,7 +157,7 @@ export const waitForNode = (forGroup: Command['run']): Command['run'] => async (
   for (;;) {
     const ms = limits.endsAt - systemClock.now()
     await using node = await reachStartingNode(parsed, { ms, signal, output })
-    const argumentsFor = (name: string): Parsed => withKeyRing({ ...parsed, positionals: [name] }, keyFor(node.greeting?.keyIds?.[name]))
+    const argumentsFor = (name: string): Parsed => withKeyRing({ ...parsed, positionals: [name] }, keyFor(node.greeting?.keyIds[name]))
     const used = (node.used ?? []).filter(name => !onlyUsed.has(name))
     const fresh = [...node.namespaces ?? [], ...used].filter(name => !isChecked(name)).sort()
     await checkEach(fresh, async (name, signal) => {

@@ -16,7 +16,7 @@ export interface ConfigurationOptions extends WaitOptions {
 /** The note for the first entry of a proposal: see `Entry.note`. The proposal is refused unless this member leads in `term`. */
 export interface Note { readonly bytes: Uint8Array, readonly term: number }
 
-export interface ProposeOptions extends WaitOptions { readonly waitMs?: number, readonly note?: Note | undefined }
+export interface ProposeOptions extends WaitOptions { readonly note?: Note | undefined }
 
 export interface ShrinkOptions extends WaitOptions {
   /** Last entry that may be removed. */
@@ -40,10 +40,17 @@ export interface GroupHandle {
   readonly self: MemberId
   /**
    * Appends commands to the log. Resolves with each command's index and result once it is applied on this node. Only the leader can do
-   * this: other members reject with NotLeaderError, which names the leader. While the leader has enough work, writes wait in order.
-   * `waitMs`: longest such wait, after which the write is refused with BusyError. Default: no limit.
+   * this: other members reject with NotLeaderError, which names the leader. Nothing waits for room here, so the caller must limit the
+   * writes that it has under way.
    */
   propose: (commands: readonly Uint8Array[], options?: ProposeOptions) => Promise<Array<{ index: number, result: Uint8Array }>>
+  /**
+   * Calls `proposer` once, in the group's next turn, or soon if the group has ended. What it proposes leaves in that same turn. Only one
+   * function can wait at a time, and it must not throw.
+   */
+  inNextTurn: (proposer: () => void) => void
+  /** Round trip to the nearest majority of the voters, in ms. 0 if they are near. */
+  readonly majorityRoundTripMs: number
   /**
    * Waits until a local read is linearizable: confirms the leader's commit index with a quorum, and resolves with it once this node has
    * applied that far. Works on any member. Concurrent calls share one heartbeat round. `lease`: use the leader's lease in place of a round,

@@ -67,7 +67,7 @@ interface OpenSnapshot extends MachineSnapshot { readonly meta: SnapshotMeta }
  * Builds the snapshots of one group, compacts the log afterwards, and provides snapshots for members that are too
  * far behind to use the log.
  *
- * A state that is in the store needs a stored snapshot only for a backup, or in a group with older members. Other members get a stream,
+ * A state that is in the store needs a stored snapshot only for a backup, or below command set 14. Other members get a stream,
  * and a checkpoint is enough to compact the log.
  */
 export class GroupSnapshots implements Buildable, SendingGroup {

@@ -62,23 +62,29 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get namespace (): string { return this.#init.namespace }
   get failure (): Error | undefined { return this.#active?.failure }
   get confirmedReadIndex (): number { return this.#active?.confirmedReadIndex ?? 0 }
+  get majorityRoundTripMs (): number { return this.#active?.majorityRoundTripMs ?? 0 }
   get pendingBytes (): number { return this.#active?.pendingBytes ?? 0 }
   get lastApplyLagMs (): number { return this.#active?.applyLag.lastMs ?? 0 }
   get applyLagMs (): number { return this.#active?.applyLag.oldestMs(this.#host.clock.now()) ?? 0 }
   get resting (): object | undefined { return this.#resting }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
-  propose (commands: readonly Uint8Array[], { signal, waitMs, note }: ProposeOptions = {}): Promise<ProposalResult[]> {
+  propose (commands: readonly Uint8Array[], { signal, note }: ProposeOptions = {}): Promise<ProposalResult[]> {
     if (this.#isOver) return Promise.reject(endedError(this.namespace, this.failure))
-    return this.wake().propose(commands, signal, waitMs, note)
+    return this.wake().propose(commands, signal, note)
+  }
+
+  inNextTurn (proposer: () => void): void {
+    if (this.#isOver) this.#host.clock.setImmediate(proposer)
+    else this.wake().inNextTurn(proposer)
   }
 
   readIndex ({ signal, lease }: WaitOptions & { lease?: boolean } = {}): Promise<number> {
     if (this.#isOver) return Promise.reject(endedError(this.namespace, this.failure))
-    return this.wake().readIndex(lease === true, signal)
+    return raceSignal(this.wake().read(lease === true ? 'lease' : 'applied'), signal)
   }
 
-  async confirmLeader (): Promise<void> { await this.#wakeOrThrow().confirmLeader() }
+  async confirmLeader (): Promise<void> { await this.#wakeOrThrow().read('confirmed') }
 
   unapplied (after: number): UnappliedLog { return this.#peek(core => core.unapplied(after)) }
 

@@ -42,9 +42,10 @@ export class Inbox {
   /** @param takesEntries - false if the state machine is too far behind for more entries, or the disk is too full */
   push (message: Message, takesEntries = true): void {
     const bytes = bytesOf(message)
-    const full = message.type === 'append' ? this.length >= this.#max || this.#bytes + bytes > MAX_BYTES : this.length >= 4 * this.#max
+    const { length } = this.#messages
+    const full = message.type === 'append' ? length >= this.#max || this.#bytes + bytes > MAX_BYTES : length >= 4 * this.#max
     // An empty inbox accepts any message. Otherwise a message larger than the limit could never arrive.
-    if ((full && this.length > 0) || (!takesEntries && message.type === 'append' && message.entries.length > 0)) {
+    if ((full && length > 0) || (!takesEntries && message.type === 'append' && message.entries.length > 0)) {
       this.#dropped++
       return
     }

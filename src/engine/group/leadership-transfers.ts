@@ -1,12 +1,10 @@
 import { UnavailableError } from '../../errors.js'
-import { defer } from '../../base/async/deferred.js'
-import type { Deferred } from '../../base/async/deferred.js'
 import type { Core, SoftState } from '../../raft/types.js'
 
 /** Calls that wait until another member has taken over leadership. */
 export class LeadershipTransfers {
   readonly #namespace: string
-  #waiting: Array<{ readonly deferred: Deferred<void>, readonly deadline: number }> = []
+  #waiting: Array<{ readonly deferred: PromiseWithResolvers<void>, readonly deadline: number }> = []
 
   constructor (namespace: string) {
     this.#namespace = namespace
@@ -15,7 +13,7 @@ export class LeadershipTransfers {
   get pending (): boolean { return this.#waiting.length > 0 }
 
   async wait (deadline: number): Promise<void> {
-    const deferred = defer()
+    const deferred = Promise.withResolvers<void>()
     this.#waiting.push({ deferred, deadline })
     await deferred.promise
   }

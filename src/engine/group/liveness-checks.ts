@@ -1,5 +1,3 @@
-import { defer } from '../../base/async/deferred.js'
-import type { Deferred } from '../../base/async/deferred.js'
 import type { Core, MemberId, ProgressView } from '../../raft/types.js'
 
 /** Election timeouts for which a check waits for a member that is slow. A request must not time out before its check ends. */
@@ -20,7 +18,7 @@ interface Check {
   readonly round: number
   readonly startedAt: number
   readonly isAwaited: Patience
-  readonly deferred: Deferred<ReadonlySet<MemberId>>
+  readonly deferred: PromiseWithResolvers<ReadonlySet<MemberId>>
 }
 
 /**
@@ -37,7 +35,7 @@ export class LivenessChecks {
    * leading.
    */
   async start (core: Core, now: number, isAwaited: Patience): Promise<ReadonlySet<MemberId>> {
-    const deferred = defer<ReadonlySet<MemberId>>()
+    const deferred = Promise.withResolvers<ReadonlySet<MemberId>>()
     this.#questions.push({ round: core.status().round, startedAt: now, isAwaited, deferred })
     return await deferred.promise
   }

@@ -1,4 +1,3 @@
-import { defer } from '../../base/async/deferred.js'
 import { readAhead } from '../../base/async/read-ahead.js'
 import { equalBytes } from '../../base/bytes.js'
 import { asError, MalformedFrameError, UnavailableError } from '../../errors.js'
@@ -40,7 +39,7 @@ export class IncomingStream {
   #failure: Error | undefined
   /** The only connection that may write. A broken one may still have chunks in its queue. */
   #writer: SnapshotStaging | undefined
-  #changed = defer()
+  #changed = Promise.withResolvers<void>()
   #idleTimer: Timer | undefined
   #activeAt = 0
 
@@ -134,7 +133,7 @@ export class IncomingStream {
 
   #notify (): void {
     this.#changed.resolve()
-    this.#changed = defer()
+    this.#changed = Promise.withResolvers<void>()
   }
 
   #noteActivity (): void {

@@ -1,8 +1,6 @@
 import { ClosedError, asError } from '../../errors.js'
-import { defer } from '../../base/async/deferred.js'
 import { Fifo } from '../../base/async/fifo.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Deferred } from '../../base/async/deferred.js'
 import type { Log } from '../../base/log.js'
 
 /**
@@ -40,7 +38,7 @@ export interface Buildable {
 interface State {
   /** Purpose of the queued build. */
   purpose: Purpose
-  queued?: Deferred<void>
+  queued?: PromiseWithResolvers<void>
   running?: { readonly abort: AbortController, readonly ended: Promise<void>, readonly startedAt: number }
 }
 
@@ -100,7 +98,7 @@ export class SnapshotBuilder<G extends Buildable> {
     const queuedIn = state.queued === undefined ? undefined : this.#laneOf(state)
     if (outranks(purpose, state.purpose)) state.purpose = purpose
     this.#states.set(group, state)
-    state.queued ??= defer()
+    state.queued ??= Promise.withResolvers<void>()
     if (state.running === undefined && this.#laneOf(state) !== queuedIn) this.#laneOf(state).order.push(group)
     const { promise } = state.queued
     this.#pump()
@@ -168,9 +166,9 @@ export class SnapshotBuilder<G extends Buildable> {
     }
   }
 
-  #start (group: G, state: State, waiting: Deferred<void>): void {
+  #start (group: G, state: State, waiting: PromiseWithResolvers<void>): void {
     const abort = new AbortController()
-    const ended = defer()
+    const ended = Promise.withResolvers<void>()
     state.queued = undefined
     state.running = { abort, ended: ended.promise, startedAt: this.#clock.now() }
     const lane = this.#laneOf(state)

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util'
-import { defer } from '../../base/async/deferred.js'
 import { asError, DiskFullError, UnavailableError } from '../../errors.js'
 import { checkManifest } from '../../storage/group/chunks.js'
 import { bytesOfRows, isSealed, RoomGuard } from '../../storage/room.js'
@@ -42,7 +41,7 @@ class Install implements SnapshotInstall {
   prepared: PreparedRestore | undefined
   error: Error | undefined
   /** Resolves when the snapshot is installed or dropped, or has failed. Never rejects. */
-  readonly ended = defer()
+  readonly ended = Promise.withResolvers<void>()
   promoted: () => void = () => {}
 
   constructor (readonly offer: SnapshotOffer, readonly storage: StagingStorage, readonly copies: CopyPorts | undefined) {}

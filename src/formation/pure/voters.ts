@@ -43,7 +43,8 @@ export function unsafeReason ({ before, after, answers, force = false }: VoterCh
       `so it could not be committed (no answer from ${silent.join(', ')})`
   }
   if (!force && faultTolerance(before, answers) > 0 && faultTolerance(after, answers) <= 0) {
-    return 'no voter could fail any more without stopping all writes; add a member first, or use force to accept that'
+    return 'no voter could fail any more without stopping all writes; add a member first, or use force to accept that ' +
+      '(--force; over HTTP force=true, or for PUT "force": true in the body)'
   }
   return undefined
 }

@@ -29,7 +29,8 @@ export interface NodeSpaceInit extends Omit<SpaceReportsInit, 'engine' | 'gauge'
   readonly warn: (message: string) => void
 }
 
-export function dataDisk ({ dataDir, store }: NodeStore, reserveBytes: number | undefined, overrides: SpaceOverrides = {}): DataDisk {
+export function dataDisk (opened: NodeStore, reserveBytes: number | undefined, overrides: SpaceOverrides = {}): DataDisk {
+  const { dataDir, store } = opened
   const { diskSize: sizeOf = diskSize, roundMs } = overrides
   return {
     dataDir, store, reserveBytes, roundMs,

@@ -7,7 +7,7 @@ import { RewriteRoom } from './rewrite-room.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Compacted, CompactProgress } from '../../api/api.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { NodeStore } from '../../storage/index.js'
+import type { JournaledStore } from '../../storage/node/journaled-store.js'
 import type { RewriteRoomInit } from './rewrite-room.js'
 
 type Group = Pick<GroupHandle, 'namespace' | 'shrinkLog' | 'usage'>
@@ -17,7 +17,7 @@ export interface ReclaimerInit extends RewriteRoomInit {
   readonly random: () => number
   readonly groups: () => readonly Group[]
   readonly store: RewriteRoomInit['store'] &
-    Pick<NodeStore['store'], 'compactGarbage' | 'failure' | 'findGarbage' | 'journalUsage' | 'shrinkJournal'>
+    Pick<JournaledStore, 'compactGarbage' | 'failure' | 'findGarbage' | 'journalUsage' | 'shrinkJournal'>
   readonly directoryBytes: () => Promise<number>
   /** Time between two rounds. Default 30 s. */
   readonly roundMs?: number | undefined

@@ -2,12 +2,12 @@ import { mebibytes } from '../../base/values.js'
 import { UnavailableError } from '../../errors.js'
 import type { Compacted } from '../../api/api.js'
 import type { Log } from '../../base/log.js'
-import type { NodeStore } from '../../storage/index.js'
+import type { JournaledStore } from '../../storage/node/journaled-store.js'
 import type { DiskGauge } from './disk-gauge.js'
 
 export interface RewriteRoomInit {
   readonly log: Log
-  readonly store: Pick<NodeStore['store'], 'heldFiles' | 'releaseFiles'>
+  readonly store: Pick<JournaledStore, 'heldFiles' | 'releaseFiles'>
   readonly gauge: Pick<DiskGauge, 'headroom' | 'measure' | 'missingBytes' | 'state'>
   /** See `Engine.endOldestStream`. */
   readonly endOldestStream: (reason: Error) => Promise<boolean>

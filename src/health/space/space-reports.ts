@@ -137,7 +137,7 @@ export class SpaceReports {
       const body = nodeRequest(REQUEST_MS, { diskReport: this.#own })
       await port.request(peerIdFromString(peer), body, { timeoutMs: REQUEST_MS, signal })
     } catch (error) {
-      // The peer is down, or has an older version.
+      // The peer is down.
       log('%s did not take the report of free disk space: %s', peer, messageOf(error))
     } finally {
       this.#unanswered.delete(peer)

@@ -1,9 +1,8 @@
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { MAX_QUEUE_DELAY } from './queue-codec.js'
 import type { Input, Output } from './kv-bytes.js'
 
-/** A stored option of a queue, which is an integer. `set`: the first command set that has it. `isDuration`: users may write `10s`. */
-interface QueueOption { min: number, max: number, default: number, set: number, isDuration?: true }
+/** A stored option of a queue, which is an integer. `isDuration`: users may write `10s`. */
+interface QueueOption { min: number, max: number, default: number, isDuration?: true }
 
 export type OptionValues<Name extends string> = { readonly [name in Name]: number }
 
@@ -25,10 +24,6 @@ export class OptionTable<Name extends string> {
 
   allows (changes: Partial<OptionValues<Name>>): boolean {
     return this.#given(changes).every(({ value, min, max }) => value >= min && value <= max)
-  }
-
-  neededSet (changes: Partial<OptionValues<Name>>): number {
-    return Math.max(this.options[this.names[0]].set, ...this.#given(changes).map(({ set }) => set))
   }
 
   /** Writes a byte with a bit for each option that is given, and then their values. */
@@ -61,29 +56,29 @@ const ANY = Number.MAX_SAFE_INTEGER
  * so a further option needs a new row. `write` and `read` give such a row room to grow.
  */
 export const QUEUE_SETTINGS = new OptionTable({
-  maxAttempts: { min: 0, max: 1_000_000, default: 5, set: 1 },
-  maxLength: { min: 1, max: ANY, default: 1_000_000, set: 1 },
-  dedupe: { min: 0, max: 1_000_000, default: 10_000, set: 1 }
+  maxAttempts: { min: 0, max: 1_000_000, default: 5 },
+  maxLength: { min: 1, max: ANY, default: 1_000_000 },
+  dedupe: { min: 0, max: 1_000_000, default: 10_000 }
 })
 /** The limits that users set. `paused` has methods of its own. */
 export const CONSUMER_LIMITS = new OptionTable({
-  concurrency: { min: 0, max: ANY, default: 0, set: NEEDED_SETS.kvCommands },
-  rate: { min: 0, max: ANY, default: 0, set: NEEDED_SETS.kvCommands },
-  period: { min: 1, max: 366 * 24 * 60 * 60 * 1_000, default: 1_000, set: NEEDED_SETS.kvCommands, isDuration: true }
+  concurrency: { min: 0, max: ANY, default: 0 },
+  rate: { min: 0, max: ANY, default: 0 },
+  period: { min: 1, max: 366 * 24 * 60 * 60 * 1_000, default: 1_000, isDuration: true }
 })
 export const QUEUE_LIMITS = new OptionTable({
-  paused: { min: 0, max: 1, default: 0, set: NEEDED_SETS.kvCommands },
+  paused: { min: 0, max: 1, default: 0 },
   ...CONSUMER_LIMITS.options
 })
 /** Which finished items a queue keeps. 0 is no limit, and with both at 0 it keeps none. */
 export const QUEUE_KEEP = new OptionTable({
-  count: { min: 0, max: 1_000_000, default: 0, set: NEEDED_SETS.followedJobs },
-  age: { min: 0, max: MAX_QUEUE_DELAY, default: 0, set: NEEDED_SETS.followedJobs, isDuration: true }
+  count: { min: 0, max: 1_000_000, default: 0 },
+  age: { min: 0, max: MAX_QUEUE_DELAY, default: 0, isDuration: true }
 })
 /** The limit of expiries, with 0 if they count as attempts. And which dead letters a queue keeps, where 0 is no limit. */
 export const QUEUE_DEAD = new OptionTable({
-  maxExpiries: { min: 0, max: 1_000_000, default: 0, set: NEEDED_SETS.deadRules },
-  ...QUEUE_KEEP.map(option => ({ ...option, set: NEEDED_SETS.deadRules }))
+  maxExpiries: { min: 0, max: 1_000_000, default: 0 },
+  ...QUEUE_KEEP.options
 })
 
 export type DeadRules = typeof QUEUE_DEAD.defaults

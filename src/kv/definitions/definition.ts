@@ -65,8 +65,8 @@ export interface Uses {
 }
 
 interface Facts<C> {
-  /** The first command set that has it with all its fields. See docs/internals/versions.md. */
-  readonly set: Fact<C, number>
+  /** The command set that it needs with its fields, if a group that serves may lack that one. See docs/internals/versions.md. */
+  readonly set?: Fact<C, number>
   /** Whether the leader must stamp it with the time of the replicated clock. See rules/clock.ts. */
   readonly needsTime: Fact<C, boolean>
   /**
@@ -90,8 +90,6 @@ export interface OperationDefinition<Op, Result> extends Codec<Op>, Facts<Op> {
 interface CommandFacts<C, Read> extends Codec<C, Read>, Facts<C> {
   /** The command's cost and priority. `byteWork` is the work for the command's size, which the caller adds to the result. */
   readonly load: Load | ((command: C, byteWork: number) => Load)
-  /** The command's name in the error about members that lack its command set. Default: `The command "<type>"`. */
-  readonly feature?: string | ((command: C) => string)
   /** Whether it may grant a lease. The lease then counts for the client that sent the command. */
   readonly grantsLease: Fact<C, boolean>
   /** Returns the leases that it revokes or attaches keys to. The peer needs the right to all keys of these leases: see `LeaseRights`. */

@@ -1,13 +1,11 @@
 import { isSteps, mayPauseAt } from '../../scheduling/steps.js'
 import { hasPrefix } from '../../base/bytes.js'
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { PutCommand } from '../commands/applied-change.js'
 import { Input, Output } from '../commands/kv-bytes.js'
 import { CRON_ROWS } from '../commands/kv-types.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
 import { adoptQueueId, adoptQueueSetting, adoptSequences } from '../rules/queue.js'
-import { hasTies } from '../rules/queue-link-rows.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
 import { runDelete, written } from '../rules/write-row.js'
 import { factOf, noLeases, ONE_ITEM, readersByTag, readTagged } from './definition.js'
@@ -39,8 +37,7 @@ const QUEUE_READERS = readersByTag<KvCommand>(Object.values(QUEUE_COMMANDS))
 /** The commands that are an operation, or have lists of them. */
 export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' | 'import']: CommandDefinition<CommandOf<T>> } = {
   put: {
-    ...OPERATIONS.put, obeysQuota: true, grantsLease: false, leases: op => leasesAttached([op]), checksFirst: true,
-    load: ONE_ITEM, feature: 'The ttl of a key',
+    ...OPERATIONS.put, obeysQuota: true, grantsLease: false, leases: op => leasesAttached([op]), checksFirst: true, load: ONE_ITEM,
     write: (out, { key, value, lease = 0, ttl }) => {
       if (ttl !== undefined) return out.byte(66).number(ttl).bytes(key).raw(value)
       return (lease === 0 ? out.byte(PUT) : out.byte(PUT_LEASED).number(lease)).bytes(key).raw(value)
@@ -62,9 +59,9 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
     }
   },
   batch: {
-    set: ({ ops }) => setOf(ops), needsTime: ({ ops }) => ops.some(needsTime), takesSpace: ({ ops }) => branchTakesSpace(ops),
+    needsTime: ({ ops }) => ops.some(needsTime), takesSpace: ({ ops }) => branchTakesSpace(ops),
     obeysQuota: true, grantsLease: false, leases: ({ ops }) => leasesAttached(ops),
-    load: ({ ops }) => ({ work: 1 + workOf(ops), priority: 'plain' }), feature: 'An operation of this write',
+    load: ({ ops }) => ({ work: 1 + workOf(ops), priority: 'plain' }),
     uses: (uses, { ops }) => { uses.operations(ops, 'The batch') },
     write: (out, { ops }) => writeOps(out.byte(3), ops),
     read: { 3: input => ({ type: 'batch', ops: readOps(input, BATCH_READERS) }) },
@@ -72,9 +69,8 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
   },
   // Both branches count, because it is known only later which one runs.
   txn: {
-    set: txn => setOf(opsOf(txn)), needsTime: txnNeedsTime, takesSpace: txn => branchTakesSpace(txn.then) || branchTakesSpace(txn.else),
+    set: txn => setOf(txn), needsTime: txnNeedsTime, takesSpace: txn => branchTakesSpace(txn.then) || branchTakesSpace(txn.else),
     obeysQuota: true, grantsLease: false, leases: txn => leasesAttached(opsOf(txn)), load: loadOfTxn,
-    feature: txn => opsOf(txn).some(isTiedPush) ? 'The key or the pending id of an item' : 'An operation of this write',
     uses: (uses, txn) => {
       uses.comparisons(txn.compare)
       uses.operations(txn.then, 'The transaction')
@@ -86,10 +82,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
   },
   // It obeys no quota, because it must not lose the data of the other group.
   import: {
-    set: ({ txn, pushes, ids, sequences }) => pushes.reduce(
-      (set, push) => Math.max(set, factOf(QUEUE_COMMANDS['queue-push'].set, push)),
-      Math.max(setOf(opsOf(txn)), ids === undefined ? 1 : NEEDED_SETS.importedIds, sequences === undefined ? 1 : NEEDED_SETS.keyedJobs)
-    ),
+    set: ({ txn }) => setOf(txn),
     needsTime: ({ txn, pushes }) => txnNeedsTime(txn) || pushes.some(push => factOf(QUEUE_COMMANDS['queue-push'].needsTime, push)),
     takesSpace: true, obeysQuota: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: importsState,
     write: (out, { txn, pushes, ids, sequences }) => {
@@ -112,11 +105,10 @@ export function importsState (uses: Uses): void {
 }
 
 const opsOf = (txn: TxnCommand): readonly TxnOp[] => [...txn.then, ...txn.else]
-const setOf = (ops: readonly TxnOp[]): number => ops.reduce((set, op) => Math.max(set, factOf(operationOf(op).set, op)), 1)
+const setOf = (txn: TxnCommand): number => opsOf(txn).reduce((set, op) => Math.max(set, factOf(operationOf(op).set ?? 1, op)), 1)
 const needsTime = (op: TxnOp): boolean => factOf(operationOf(op).needsTime, op)
 const addWork = (work: number, op: TxnOp): number => work + factOf(operationOf(op).work, op)
 const workOf = (ops: readonly TxnOp[]): number => ops.reduce(addWork, 0)
-const isTiedPush = (op: TxnOp): boolean => op.type === 'push' && hasTies(op)
 const isOfCron = (op: TxnOp): boolean => (op.type === 'put' || op.type === 'delete' || op.type === 'get') && hasPrefix(op.key, CRON_ROWS)
 
 function loadOfTxn (txn: TxnCommand, byteWork: number): Load {

@@ -1,7 +1,6 @@
 import { andThen, finishSteps } from '../../scheduling/steps.js'
 import { varintSize, writeVarint } from '../../base/varint.js'
 import { allocateShared } from '../../base/bytes.js'
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { isBundle } from '../commands/bundle.js'
 import { Input, KvCommandError, Output, Refused } from '../commands/kv-bytes.js'
 import { MAX_OWNER_BYTES, MAX_SESSION_SECRET, MAX_TIME } from '../commands/kv-types.js'
@@ -59,7 +58,7 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
   ...UPKEEP_COMMANDS,
   session: {
     ...AS_INNER,
-    load: (session, byteWork) => loadOfDecoded(innerOf(session), byteWork), feature: session => featureOf(innerOf(session)),
+    load: (session, byteWork) => loadOfDecoded(innerOf(session), byteWork),
     grantsLease: session => grantsLease(innerOf(session)), leases: session => leasesOf(innerOf(session)),
     uses: (uses, { command }) => { uses.inner(command) },
     write: (out, { lease, sequence, acknowledged, secret = NO_SECRET, command }) => {
@@ -72,15 +71,14 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
     }
   },
   owned: {
-    ...AS_INNER, grantsLease: false, leases: noLeases, load: ONE_ITEM, feature: owned => featureOf(innerOf(owned)),
+    ...AS_INNER, grantsLease: false, leases: noLeases, load: ONE_ITEM,
     uses: uses => { uses.leader('grant leases for another peer', 'add the owner of a lease to a command: send the command without it') },
     write: (out, { owner, command }) => out.byte(OWNED).text(owner).raw(command),
     read: { [OWNED]: readOwned },
     runInner: (view, { owner, command }, context) => startCommand(view, command, { ...context, owner })
   },
   stamped: {
-    ...AS_INNER, set: stamped => Math.max(NEEDED_SETS.kvCommands, neededSet(innerOf(stamped))),
-    needsTime: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: advancesClock,
+    ...AS_INNER, needsTime: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: advancesClock,
     write: (out, { stamp, command }) => out.byte(STAMPED).number(stamp.now).number(stamp.wall).number(stamp.term).raw(command),
     read: { [STAMPED]: readStamped },
     runInner: (view, { stamp, command }, context) => runStamped(view, stamp, context, timed => startCommand(view, command, timed))
@@ -95,7 +93,7 @@ function definitionOf ({ type }: KvCommand): CommandDefinition<KvCommand> | Wrap
 }
 
 // definition.ts explains these facts. Each lookup throws KvCommandError if the command contains one that cannot be decoded.
-export const neededSet = (command: KvCommand): number => factOf(definitionOf(command).set, command)
+export const neededSet = (command: KvCommand): number => factOf(definitionOf(command).set ?? 1, command)
 export const needsTime = (command: KvCommand): boolean => factOf(definitionOf(command).needsTime, command)
 export const takesSpace = (command: KvCommand): boolean => factOf(definitionOf(command).takesSpace, command)
 export const grantsLease = (command: KvCommand): boolean => factOf(definitionOf(command).grantsLease, command)
@@ -105,9 +103,11 @@ export function loadOfDecoded (command: KvCommand, byteWork: number): Load {
   const { load } = definitionOf(command)
   return typeof load === 'function' ? load(command, byteWork) : load
 }
+
+/** Names a command in the error about members that lack its command set. */
 export function featureOf (command: KvCommand): string {
-  const { feature = `The command "${command.type}"` } = definitionOf(command)
-  return typeof feature === 'function' ? feature(command) : feature
+  if ('command' in command) return featureOf(innerOf(command))
+  return command.type === 'txn' ? 'An operation of this write' : `The command "${command.type}"`
 }
 
 /** Returns whether an encoded command is a put without a ttl, or a delete. */

@@ -27,7 +27,7 @@ const DELETED: Codec<Result<'delete'>> = {
 /** The operations of a transaction. A batch can have `put` and `delete`. Operations and their results each have tags of their own. */
 export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<OpOf<T>, Result<T>> } = {
   put: {
-    set: ({ ttl }) => ttl === undefined ? 1 : NEEDED_SETS.kvCommands, work: ({ ttl }) => ttl === undefined ? 1 : ITEM_WORK,
+    work: ({ ttl }) => ttl === undefined ? 1 : ITEM_WORK,
     needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, attachesLease: true,
     uses: (uses, { key, value }) => { uses.writes(key); uses.value(value) },
     write: (out, { key, value, lease = 0, ttl }) => {
@@ -42,7 +42,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.put(op)
   },
   delete: {
-    set: 1, needsTime: false, takesSpace: false, attachesLease: false, work: 1,
+    needsTime: false, takesSpace: false, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.writes(key) },
     write: (out, { key }) => out.byte(2).bytes(key),
     read: { 2: input => ({ type: 'delete', key: input.key() }) },
@@ -50,7 +50,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: ({ view, context }, { key }) => ({ type: 'delete', deleted: runDelete(view, key, context) ? 1 : 0 })
   },
   get: {
-    set: 1, needsTime: false, takesSpace: false, attachesLease: false, work: 1,
+    needsTime: false, takesSpace: false, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.reads(key) },
     write: (out, { key, withoutValue }) => out.byte(withoutValue === true ? 8 : 5).bytes(key),
     read: { 5: input => ({ type: 'get', key: input.key() }), 8: input => ({ type: 'get', key: input.key(), withoutValue: true }) },
@@ -61,7 +61,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.get(op)
   },
   'delete-range': {
-    set: 1, needsTime: false, takesSpace: false, attachesLease: false,
+    needsTime: false, takesSpace: false, attachesLease: false,
     work: ({ limit = DELETION_WORK }) => Math.min(Math.max(limit, RANGE_WORK), MAX_RANGE_DELETE),
     uses: (uses, op) => { uses.deletesRange(op) },
     write: (out, op) => writeRange(out.byte(6), op),
@@ -85,8 +85,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.append(op)
   },
   increment: {
-    set: NEEDED_SETS.kvCommands, work: 1,
-    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, attachesLease: false,
+    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.writes(key) },
     write: (out, { key, by, ttl }) => {
       out.byte(10).bytes(key).signed(by).flag(ttl !== undefined)
@@ -105,7 +104,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: replace
   },
   scan: {
-    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,
+    needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,
     uses: (uses, op) => { uses.readsRange(op) },
     write: (out, op) => writeRange(out.byte(11).flag(op.withoutValues === true), op),
     read: {
@@ -123,7 +122,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.scan(op)
   },
   count: {
-    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,
+    needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,
     uses: (uses, op) => { uses.readsRange(op) },
     write: (out, op) => writeRange(out.byte(12), op),
     read: { 12: input => ({ type: 'count', ...readRange(input) }) },
@@ -131,7 +130,6 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.count(op)
   },
   push: {
-    set: op => hasTies(op) ? NEEDED_SETS.keyedJobs : op.at === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.dates,
     needsTime: ({ delay }) => delay > 0, takesSpace: true, attachesLease: false, work: ITEM_WORK,
     uses: (uses, { queue, id = NO_ID, key, pendingId, value }) => {
       uses.queue(queue)
@@ -152,7 +150,6 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.queues.push(op)
   },
   ack: {
-    set: ({ result }) => result === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.followedJobs,
     needsTime: false, takesSpace: resultTakesSpace, attachesLease: false, work: ITEM_WORK,
     uses: (uses, { queue, result }) => {
       uses.queue(queue)

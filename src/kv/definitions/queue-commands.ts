@@ -1,4 +1,3 @@
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { isBytes } from '../../base/realms.js'
 import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import {
@@ -16,7 +15,7 @@ import type { Input } from '../commands/kv-bytes.js'
 import type { CommandOf, KvResult, QueueCommand, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Load } from './definition.js'
 
-type OwnFacts = 'set' | 'needsTime' | 'takesSpace' | 'obeysQuota' | 'grantsLease' | 'load' | 'feature' | 'checksFirst' | 'write' | 'read'
+type OwnFacts = 'set' | 'needsTime' | 'takesSpace' | 'obeysQuota' | 'grantsLease' | 'load' | 'checksFirst' | 'write' | 'read'
 
 interface QueueDefinition<C> extends Pick<CommandDefinition<C>, OwnFacts> {
   /** Names what it uses besides the queue. */
@@ -74,7 +73,7 @@ function readAgedFail (input: Input): CommandOf<'queue-fail'> {
 /** The commands of queues. Each has the queue's name after its tag. */
 export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefinition<CommandOf<T>> } = {
   'queue-push': ofQueue({
-    set: 1, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false, checksFirst: true, load: ONE_ITEM,
+    needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false, checksFirst: true, load: ONE_ITEM,
     uses: (uses, { id, value }) => {
       if (id !== undefined) uses.itemId(id)
       uses.value(value)
@@ -90,8 +89,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   // A take needs the time, because it may have to obey a rate.
   'queue-take': ofQueue({
-    set: ({ taker }) => taker === undefined ? 1 : NEEDED_SETS.claimedTakes, load: loadOfLimit,
-    needsTime: true, takesSpace: false, obeysQuota: false, grantsLease: true,
+    needsTime: true, takesSpace: false, obeysQuota: false, grantsLease: true, load: loadOfLimit,
     write: (out, { queue, limit, visibility, taker }) => {
       out.byte(taker === undefined ? 18 : 31).text(queue).number(limit).number(visibility)
       return taker === undefined ? out : writeClaim(out, taker.claim).flag(taker.repeated).text(taker.worker)
@@ -107,8 +105,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: take
   }),
   'queue-ack': ofQueue({
-    ...TIDIES, set: ({ result }) => result === undefined ? 1 : NEEDED_SETS.followedJobs,
-    takesSpace: resultTakesSpace, load: ({ items }) => endingLoad(items.length), feature: 'The result of an item',
+    ...TIDIES, takesSpace: resultTakesSpace, load: ({ items }) => endingLoad(items.length),
     uses: (uses, { result }) => { if (isBytes(result)) uses.value(result) },
     write: (out, { queue, lease, items, result }) => {
       out.byte(result === undefined ? 19 : 32).text(queue).number(lease).numbers(items)
@@ -119,31 +116,28 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, command) => queue.ack(command)
   }),
   'queue-keep': ofQueue({
-    set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
-    load: ONE_ITEM, feature: 'The setting keep of a queue',
+    needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false, load: ONE_ITEM,
     write: (out, command) => QUEUE_KEEP.write(out.byte(33).text(command.queue), command),
     read: { 33: input => ({ type: 'queue-keep', queue: readName(input), ...QUEUE_KEEP.read(input) }) },
     isValid: command => QUEUE_KEEP.allows(command),
     run: (queue, command) => queue.finished.configure(command)
   }),
   'queue-dead-rules': ofQueue({
-    set: NEEDED_SETS.deadRules, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
-    load: ONE_ITEM, feature: 'The setting maxExpiries or keepDead of a queue',
+    needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false, load: ONE_ITEM,
     write: (out, command) => QUEUE_DEAD.write(out.byte(103).text(command.queue), command),
     read: { 103: input => ({ type: 'queue-dead-rules', queue: readName(input), ...QUEUE_DEAD.read(input) }) },
     isValid: command => QUEUE_DEAD.allows(command),
     run: (queue, command) => queue.configureDead(command)
   }),
   'queue-promote': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.promotions, load: ONE_RANGE, feature: 'The promotion of an item',
+    ...TIDIES, load: ONE_RANGE,
     write: (out, { queue, from, to }) => out.byte(104).text(queue).number(from).number(to),
     read: { 104: input => ({ type: 'queue-promote', queue: readName(input), from: input.number(), to: input.number() }) },
     isValid: ({ from, to }) => from < to,
     run: (queue, command) => queue.promoteRange(command)
   }),
   'queue-progress': ofQueue({
-    set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false,
-    load: ONE_ITEM, feature: 'The progress of an item',
+    needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false, load: ONE_ITEM,
     write: (out, { queue, lease, sequence, value }) => out.byte(34).text(queue).number(lease).number(sequence).raw(value),
     read: {
       34: input => ({
@@ -154,22 +148,21 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, command) => queue.finished.setProgress(command)
   }),
   'queue-prune': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.followedJobs, load: ONE_RANGE,
+    ...TIDIES, load: ONE_RANGE,
     write: (out, { queue, to }) => out.byte(35).text(queue).number(to),
     read: { 35: input => ({ type: 'queue-prune', queue: readName(input), to: input.number() }) },
     isValid: () => true,
     run: (queue, { to }) => queue.finished.purge(to)
   }),
   'queue-erase': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.followedJobs, load: ONE_ITEM, feature: 'The removal of a finished item',
+    ...TIDIES, load: ONE_ITEM,
     write: (out, { queue, sequence }) => out.byte(36).text(queue).number(sequence),
     read: { 36: input => ({ type: 'queue-erase', queue: readName(input), sequence: input.number() }) },
     isValid: () => true,
     run: (queue, { sequence }) => queue.finished.erase(sequence)
   }),
   'queue-release': ofQueue({
-    ...TIDIES, set: ({ delay }) => delay === undefined ? 1 : NEEDED_SETS.delayedReleases, feature: 'The delay of a release',
-    needsTime: ({ delay = 0 }) => delay > 0, load: ({ items }) => endingLoad(items.length),
+    ...TIDIES, needsTime: ({ delay = 0 }) => delay > 0, load: ({ items }) => endingLoad(items.length),
     write: (out, { queue, lease, items, untried, delay }) => {
       out.byte(delay !== undefined ? 106 : untried === true ? 24 : 20).text(queue).number(lease).numbers(items)
       return delay === undefined ? out : out.flag(untried === true).number(delay)
@@ -183,32 +176,28 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, { lease, items, untried, delay }) => queue.settle(lease, items, untried === true ? 'not tried' : 'not done', { delay })
   }),
   'queue-redrive': ofQueue({
-    ...TIDIES, set: 1, load: loadOfLimit,
+    ...TIDIES, load: loadOfLimit,
     write: (out, { queue, limit }) => out.byte(21).text(queue).number(limit),
     read: { 21: input => ({ type: 'queue-redrive', queue: readName(input), limit: input.number() }) },
     isValid: ({ limit }) => isCount(limit),
     run: (queue, { limit }) => queue.redrive(queue.first(at => queue.keys.item('dead', at), 0, Number.MAX_SAFE_INTEGER, limit))
   }),
   'queue-configure': ofQueue({
-    set: command => QUEUE_SETTINGS.neededSet(command), needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
-    load: ONE_ITEM,
+    needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false, load: ONE_ITEM,
     write: (out, command) => QUEUE_SETTINGS.write(out.byte(22).text(command.queue), command),
     read: { 22: input => ({ type: 'queue-configure', queue: readName(input), ...QUEUE_SETTINGS.read(input) }) },
     isValid: command => QUEUE_SETTINGS.allows(command),
     run: (queue, command) => queue.configure(command)
   }),
   'queue-discard': ofQueue({
-    ...TIDIES, set: 1, load: ONE_ITEM,
+    ...TIDIES, load: ONE_ITEM,
     write: (out, { queue, items }) => out.byte(23).text(queue).numbers(items),
     read: { 23: input => ({ type: 'queue-discard', queue: readName(input), items: input.numbers() }) },
     isValid: ({ items }) => isCount(items.length),
     run: (queue, { items }) => queue.discard(items)
   }),
   'queue-fail': ofQueue({
-    ...TIDIES,
-    set: ({ stack, age, interrupted }) =>
-      interrupted === true ? NEEDED_SETS.deadRules : (stack ?? age) === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.errorStacks,
-    needsTime: ({ delay }) => delay > 0, load: endingLoad(1),
+    ...TIDIES, needsTime: ({ delay }) => delay > 0, load: endingLoad(1),
     write: (out, { queue, lease, sequence, final, delay, worker, message, stack, age, interrupted }) => {
       const code = interrupted === true ? 105 : age !== undefined ? 38 : stack === undefined ? 25 : 37
       out.byte(code).text(queue).number(lease).number(sequence).flag(final).number(delay)
@@ -226,15 +215,14 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, command) => queue.settle(command.lease, [command.sequence], command)
   }),
   'queue-limit': ofQueue({
-    set: command => QUEUE_LIMITS.neededSet(command), needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
-    load: ONE_ITEM,
+    needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false, load: ONE_ITEM,
     write: (out, command) => QUEUE_LIMITS.write(out.byte(26).text(command.queue), command),
     read: { 26: input => ({ type: 'queue-limit', queue: readName(input), ...QUEUE_LIMITS.read(input) }) },
     isValid: command => QUEUE_LIMITS.allows(command),
     run: (queue, command) => queue.limit(command)
   }),
   'queue-purge': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_RANGE,
+    ...TIDIES, load: ONE_RANGE,
     write: (out, { queue, table, from, to }) => out.byte(27).text(queue).byte(ITEM_TABLES.indexOf(table)).number(from).number(to),
     read: {
       27: input => ({ type: 'queue-purge', queue: readName(input), table: readTable(input), from: input.number(), to: input.number() })
@@ -243,21 +231,21 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, command) => queue.purge(command)
   }),
   'queue-delete': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_RANGE,
+    ...TIDIES, load: ONE_RANGE,
     write: (out, { queue, to }) => out.byte(28).text(queue).number(to),
     read: { 28: input => ({ type: 'queue-delete', queue: readName(input), to: input.number() }) },
     isValid: () => true,
     run: (queue, { to }) => queue.dissolve(to)
   }),
   'queue-remove': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_ITEM,
+    ...TIDIES, load: ONE_ITEM,
     write: (out, { queue, items }) => out.byte(29).text(queue).numbers(items),
     read: { 29: input => ({ type: 'queue-remove', queue: readName(input), items: input.numbers() }) },
     isValid: ({ items }) => isCount(items.length),
     run: (queue, { items }) => queue.withdraw(items)
   }),
   'queue-retry': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_ITEM,
+    ...TIDIES, load: ONE_ITEM,
     write: (out, { queue, items }) => out.byte(30).text(queue).numbers(items),
     read: { 30: input => ({ type: 'queue-retry', queue: readName(input), items: input.numbers() }) },
     isValid: ({ items }) => isCount(items.length),

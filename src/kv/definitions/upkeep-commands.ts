@@ -30,8 +30,7 @@ export function advancesClock (uses: Uses): void { uses.leader('advance the cloc
 /** The commands of leases, wait queues, the clock, the history and the quota. */
 export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandOf<T>, KvCommand> } = {
   grant: {
-    ...UPKEEP, set: ({ claim }) => claim === undefined ? 1 : NEEDED_SETS.claimedGrants, grantsLease: true, checksFirst: true,
-    load: ONE_ITEM,
+    ...UPKEEP, grantsLease: true, checksFirst: true, load: ONE_ITEM,
     uses: uses => { uses.writer('grant leases') },
     write: (out, { ttl, claim }) => (claim === undefined ? out.byte(6) : writeClaim(out.byte(100), claim)).number(ttl),
     read: {
@@ -46,8 +45,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     }
   },
   revoke: {
-    ...UPKEEP, set: ({ noted }) => noted === true ? NEEDED_SETS.kvCommands : 1, load: ({ leases }) => endingLoad(leases.length),
-    leases: ({ leases }) => leases, checksFirst: true,
+    ...UPKEEP, load: ({ leases }) => endingLoad(leases.length), leases: ({ leases }) => leases, checksFirst: true,
     uses: uses => { uses.writer('revoke leases') },
     write: (out, { leases, expired, noted }) => (noted === true ? out.byte(47) : out.byte(7).flag(expired)).numbers(leases),
     read: {
@@ -57,9 +55,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: (view, { leases, noted }, context) => revoke(view, leases, context, noted)
   },
   'line-join': {
-    ...UPKEEP,
-    set: ({ uniform, brief }) => NEEDED_SETS[brief === true ? 'briefJoins' : uniform === true ? 'uniformJoins' : 'kvCommands'],
-    takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true, load: ONE_ITEM,
+    ...UPKEEP, takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true, load: ONE_ITEM,
     uses: (uses, { prefix, value }) => { uses.joinsWaitQueue(prefix); uses.value(value) },
     write: (out, { claim, ttl, withValues, peer, prefix, value, uniform, brief }) => {
       writeClaim(brief === true ? out.byte(107) : uniform === true ? out.byte(101) : out.byte(64).byte(0), claim)
@@ -73,7 +69,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: joinWaitQueue
   },
   'line-cancel': {
-    ...UPKEEP, set: NEEDED_SETS.kvCommands, grantsLease: true, load: endingLoad(1),
+    ...UPKEEP, grantsLease: true, load: endingLoad(1),
     // Only the peer that has joined knows the claim.
     uses: uses => { uses.writer('leave a line') },
     write: (out, { claim, ttl }) => writeClaim(out.byte(64).byte(1), claim).number(ttl),
@@ -81,20 +77,19 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: cancelTicket
   },
   tick: {
-    ...UPKEEP, set: NEEDED_SETS.kvCommands, needsTime: true, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
+    ...UPKEEP, needsTime: true, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
     write: out => out.byte(65),
     read: { 65: () => ({ type: 'tick' }) },
     run: (view, _, context) => runTick(view, context)
   },
   'date-tick': {
-    ...UPKEEP, set: NEEDED_SETS.dates, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
+    ...UPKEEP, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
     write: (out, { date }) => out.byte(67).number(date),
     read: { 67: input => ({ type: 'date-tick', date: readDate(input) }) },
     run: (view, { date }, context) => runDateTick(view, date, context)
   },
   'shared-tick': {
-    ...UPKEEP, set: NEEDED_SETS.sharedTicks, needsTime: ({ date }) => date === undefined, checksFirst: true, uses: advancesClock,
-    load: ONE_ITEM,
+    ...UPKEEP, needsTime: ({ date }) => date === undefined, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
     write: (out, { date, entries }) => {
       out.byte(102).flag(date !== undefined)
       return (date === undefined ? out : out.number(date)).list(entries, entry => { out.bytes(entry) })
@@ -103,7 +98,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: runSharedTick
   },
   compact: {
-    ...UPKEEP, set: 1, checksFirst: true, load: ONE_ITEM,
+    ...UPKEEP, checksFirst: true, load: ONE_ITEM,
     uses: uses => { uses.admin('compact history') },
     write: (out, { revision }) => out.byte(8).number(revision),
     read: { 8: input => ({ type: 'compact', revision: input.number() }) },
@@ -111,8 +106,6 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
   },
   raise: {
     ...UPKEEP, checksFirst: true, uses: importsState, load: ONE_ITEM,
-    set: ({ sequences, absorbed }) =>
-      absorbed === true ? NEEDED_SETS.absorbedRevisions : sequences === true ? NEEDED_SETS.sequenceFloor : 1,
     write: (out, { revision, sequences, absorbed }) => out.byte(absorbed === true ? 99 : sequences === true ? 98 : 13).number(revision),
     read: {
       13: input => ({ type: 'raise', revision: input.number() }),
@@ -150,7 +143,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     }
   },
   require: {
-    ...UPKEEP, set: 1, checksFirst: true, load: ONE_ITEM,
+    ...UPKEEP, checksFirst: true, load: ONE_ITEM,
     uses: uses => { uses.leader('require a version of the members', 'require a version of the members') },
     write: (out, { version }) => out.byte(14).number(version),
     read: { 14: input => ({ type: 'require', version: input.number() }) },
@@ -160,14 +153,14 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     }
   },
   'quota-set': {
-    ...UPKEEP, set: NEEDED_SETS.quotas, load: ONE_ITEM, feature: 'A quota',
+    ...UPKEEP, load: ONE_ITEM,
     uses: uses => { uses.admin('set the quota') },
     write: (out, { limits }) => writeLimits(out.byte(80), limits),
     read: { 80: input => ({ type: 'quota-set', limits: readLimits(input) }) },
     run: (view, { limits }, context) => setQuota(view, limits, context)
   },
   'quota-count': {
-    ...UPKEEP, set: NEEDED_SETS.quotas, load: ONE_ITEM,
+    ...UPKEEP, load: ONE_ITEM,
     uses: uses => { uses.leader('set the quota', 'count the rows for a quota: use setQuota') },
     write: (out, { limit }) => out.byte(81).number(limit),
     read: { 81: input => ({ type: 'quota-count', limit: input.number() }) },

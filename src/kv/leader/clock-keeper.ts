@@ -1,8 +1,7 @@
 import { bulkPauseMs } from '../../scheduling/bulk-pause.js'
 import { equalBytes } from '../../base/bytes.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { messageOf, NotLeaderError } from '../../errors.js'
-import { encodeKvCommand, isPlainWrite, MAX_TIME } from '../../machine/index.js'
+import { encodeKvCommand, isPlainWrite, MAX_TIME } from '../index.js'
 import { needsTime } from '../definitions/kv-command.js'
 import { decodeClock, NOW_KEY, TIMES } from '../rules/clock.js'
 import { peerOf } from '../../wire/index.js'
@@ -16,10 +15,11 @@ import type { ClockEstimate, OriginNote } from './downtime.js'
 import type { TimedGroup } from './due-watcher.js'
 import type { ClockReading } from './member-clock.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { KvChange, KvRow, KvState } from '../../machine/index.js'
+import type { KvChange, KvRow } from '../index.js'
 import type { Stamp } from '../commands/kv-types.js'
 import type { PendingCommand } from '../../requests/protocol/pending-write.js'
 import type { Log } from '../../base/log.js'
+import type { KvState } from '../../machine/types.js'
 
 /** A member that has just started stores the clock after this many ms, and then whenever it has run twice as long. */
 const FIRST_STORE_MS = 1_000
@@ -119,8 +119,7 @@ export class ClockKeeper {
   stamp (write: PendingWrite): Uint8Array {
     return withStamp(write, () => {
       const { namespace } = this.init.group
-      const { role, term, configuration } = this.init.group.status()
-      if (commandSetOf(configuration) < NEEDED_SETS.kvCommands) return undefined
+      const { role, term } = this.init.group.status()
       if (role !== 'leader' || term !== this.#leading?.term) throw noStampError(namespace)
       return { now: this.#time.stamp(term), wall: this.#wall(), term }
     })
@@ -217,7 +216,7 @@ export class ClockKeeper {
     for (const member of leader === undefined ? voters : [leader]) if (member !== group.self) void this.#exchange(peerOf(member))
   }
 
-  /** Resolves with undefined if the peer does not respond, or is too old for the request. */
+  /** Resolves with undefined if the peer does not respond. */
   async #exchange (peer: string): Promise<MemberClocks | undefined> {
     try {
       const clocks = await this.init.exchange(peer, this.clocks)
@@ -233,7 +232,6 @@ export class ClockKeeper {
   async #step (leading: Leading, due: number): Promise<number> {
     const { group, clock } = this.init
     if (due === Infinity) return Infinity
-    if (commandSetOf(group.status().configuration) < NEEDED_SETS.kvCommands) return lookAgainIn(0)
     if (leading.counting !== undefined) await leading.counting
     const { stored } = this.#time
     const now = this.#time.now(leading.term)
@@ -258,8 +256,8 @@ export function noStampError (namespace: string): NotLeaderError {
 const isTimed = (command: PendingCommand): boolean => !isPlainWrite(command.bytes) && needsTime(command.decoded)
 
 /** Stamps the commands that need the time. `read` is called at most once, and returns undefined if the group has no clock yet. */
-export function withStamp (write: PendingWrite, read: () => Stamp | undefined): Uint8Array {
-  const stamp = write.commands.some(isTimed) ? read() : undefined
-  if (stamp === undefined) return write.bytes
+export function withStamp (write: PendingWrite, read: () => Stamp): Uint8Array {
+  if (!write.commands.some(isTimed)) return write.bytes
+  const stamp = read()
   return write.replace(one => isTimed(one) ? encodeKvCommand({ type: 'stamped', stamp, command: one.bytes }) : undefined).bytes
 }

@@ -1,14 +1,11 @@
 import { bulkPauseMs } from '../../scheduling/bulk-pause.js'
-import { defer } from '../../base/async/deferred.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { encodeKvCommand, MAX_TIME } from '../../machine/index.js'
+import { encodeKvCommand, MAX_TIME } from '../index.js'
 import { DATES, dueOf, isEntryOf } from '../rules/clock.js'
 import { jointValue } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/index.js'
 import { DueShares } from './due-shares.js'
 import { DueWatcher, lookAgainIn, TICK_GAP_MS } from './due-watcher.js'
 import type { DueWatcherInit, TimedGroup } from './due-watcher.js'
-import type { Deferred } from '../../base/async/deferred.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Configuration, MemberId } from '../../raft/types.js'
 
@@ -32,7 +29,7 @@ interface DateAt { readonly date: number, readonly at: number }
 interface VoterClock { askedAt: number, heard?: DateAt }
 
 /** A wait until the dates that were written have been compared with the voters' clocks. */
-interface Check { readonly done: Deferred<void>, readonly timer: Timer }
+interface Check { readonly done: PromiseWithResolvers<void>, readonly timer: Timer }
 
 /**
  * Ends the wait of entries whose date has passed by the clocks of a majority of the voters. So a minority of wrong clocks, the leader's
@@ -62,7 +59,7 @@ export class DateKeeper {
     this.#watcher.written(key)
     this.#shares.written(key)
     if (!isEntryOf(DATES, key) || dueOf(key, DATES) > (this.#continued(this.#possible) ?? Infinity)) return
-    this.#check ??= { done: defer(), timer: clock.setTimer(MAX_CHECK_MS, () => { this.#endCheck() }) }
+    this.#check ??= { done: Promise.withResolvers(), timer: clock.setTimer(MAX_CHECK_MS, () => { this.#endCheck() }) }
     this.#watcher.kick()
   }
 
@@ -80,7 +77,6 @@ export class DateKeeper {
       return Infinity
     }
     const { configuration } = group.status()
-    if (commandSetOf(configuration) < NEEDED_SETS.dates) return lookAgainIn(Infinity)
     this.#askVoters(configuration)
     const date = this.#majorityDate(configuration, () => -Infinity)
     // A voter that has not responded may complete a majority. Each response causes another step.

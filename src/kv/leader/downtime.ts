@@ -1,6 +1,5 @@
-import { defer } from '../../base/async/deferred.js'
 import { untilSettled } from '../../base/async/signals.js'
-import { MAX_TIME } from '../../machine/index.js'
+import { MAX_TIME } from '../index.js'
 import { TIMES } from '../rules/clock.js'
 import { jointValue } from '../../raft/quorum.js'
 import { DueWatcher, TICK_GAP_MS } from './due-watcher.js'
@@ -88,7 +87,7 @@ export class Downtime {
       const counted = (voter: MemberId): number => countedLead(leads.get(voter), term, [...leads.values()])
       return jointValue(voters.map(counted), outgoing.map(counted))
     }
-    const isClear = defer<void>()
+    const isClear = Promise.withResolvers<void>()
     const asked = [...new Set([...voters, ...outgoing])].map(async voter => {
       const estimate = voter === group.self ? this.estimate : await ask(voter)
       if (estimate !== undefined) leads.set(voter, { term: estimate.term, ms: estimate.now - clock.now() })
@@ -103,7 +102,7 @@ export class Downtime {
   #timeOf (leadMs: number): number { return Math.min(Math.max(0, Math.floor(this.init.clock.now() + leadMs)), MAX_TIME) }
 
   #watchOverdue (at: number): { handled: Promise<void>, end: () => void } {
-    const { promise: handled, resolve } = defer<void>()
+    const { promise: handled, resolve } = Promise.withResolvers<void>()
     const end = (): void => {
       this.#overdueAt = undefined
       timer.cancel()

@@ -1,5 +1,4 @@
 import { byteString, isBefore, keyAfter, prefixEnd } from '../../base/bytes.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { dueSpan, isEntryOf, readTime } from '../rules/clock.js'
 import { ownerPrefix } from '../rules/tick.js'
 import type { DueWatcherInit, TimedGroup } from './due-watcher.js'
@@ -43,8 +42,7 @@ export class DueShares {
   /** Proposes a tick for what is due at `now`. `encode` gets the entries to name, or undefined for a plain tick. */
   async tick (now: number, encode: (entries: Uint8Array[] | undefined) => Uint8Array): Promise<void> {
     const { group } = this.init
-    const isShared = commandSetOf(group.status().configuration) >= NEEDED_SETS.sharedTicks
-    const entries = !isShared ? undefined : await this.#next(now).catch((error: unknown) => {
+    const entries = await this.#next(now).catch((error: unknown) => {
       // The shares may lack entries now.
       this.#forget()
       throw error

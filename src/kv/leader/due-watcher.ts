@@ -1,12 +1,12 @@
 import { Repeater } from '../../base/async/repeater.js'
 import { messageOf } from '../../errors.js'
-import { MAX_TIME } from '../../machine/index.js'
+import { MAX_TIME } from '../index.js'
 import { dueOf, dueSpan, isEntryOf, readTime } from '../rules/clock.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
-import type { KvState } from '../../machine/index.js'
 import type { DueIndex } from '../rules/clock.js'
 import type { Configuration, MemberId } from '../../raft/types.js'
+import type { KvState } from '../../machine/types.js'
 
 /** Shortest time between two ticks, unless the first has left entries behind. Entries that are due in between share a tick. */
 export const TICK_GAP_MS = 10

@@ -1,6 +1,6 @@
 import { byteString } from '../../base/bytes.js'
 import { messageOf } from '../../errors.js'
-import { decodeKvCommand, isPlainWrite } from '../../machine/index.js'
+import { decodeKvCommand, isPlainWrite } from '../index.js'
 import { decodeExtras, decodeLimits, freeSlots } from '../rules/queue-extras.js'
 import { decodeCounters, queueKeys } from '../rules/queue-rows.js'
 import { waitsForRate } from '../rules/queue-take.js'

@@ -1,5 +1,5 @@
 import { NotLeaderError, RaftMeshError } from '../../errors.js'
-import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
+import { decodeKvResult, encodeKvCommand } from '../index.js'
 import { pause } from '../../base/async/signals.js'
 import { bulkPauseMs } from '../../scheduling/bulk-pause.js'
 import { PendingEnds } from './pending-ends.js'
@@ -40,8 +40,6 @@ export interface LeaseKeeperInit {
   readonly clock: Clock
   readonly heartbeatMs: number
   readonly log: Log
-  /** Returns whether the group's command set lets the items of queues keep an expiry as a failure. Default: it does not. */
-  readonly notesExpiry?: () => boolean
 }
 
 export interface LeaseTime {
@@ -289,8 +287,7 @@ export class LeaseKeeper {
   /** Revokes leases. Resolves with the time in ms until the next check. */
   async #revoke (leadership: Leadership, batch: readonly Kept[]): Promise<number> {
     const { group, state, clock, namespace, log } = this.init
-    const noted = this.init.notesExpiry?.() === true || undefined
-    const command = encodeKvCommand({ type: 'revoke', leases: batch.map(lease => lease.id), expired: true, noted })
+    const command = encodeKvCommand({ type: 'revoke', leases: batch.map(lease => lease.id), expired: true, noted: true })
     for (let mayBeInLog = false; !leadership.over; await pause(clock, TRY_AGAIN_MS)) {
       try {
         const result = decodeKvResult((await group.propose(command)).result)

@@ -1,6 +1,6 @@
 import { decodeClock, NOW_KEY } from '../rules/clock.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { KvState } from '../../machine/index.js'
+import type { KvState } from '../../machine/types.js'
 
 /** The time of the replicated clock on some member. It holds while the stored time has the mod revision `revision`. */
 export interface ClockReading { readonly revision: number, readonly now: number }

@@ -57,8 +57,7 @@ export class QueueActivity {
     return decodeCounters(this.#counters?.value).taken > this.#held.size ? unknownTime : this.#held.values().next().value?.seenAt
   }
 
-  /** `hasItemTimes`: the row of a taken item has the time at which it became ready. */
-  add ({ counters, taken, ended, waiting, dead }: QueueChange, now: number, hasItemTimes: boolean): void {
+  add ({ counters, taken, ended, waiting, dead }: QueueChange, now: number): void {
     this.activeAt = now
     this.#counters = counters
     for (const sequence of ended) {
@@ -71,8 +70,8 @@ export class QueueActivity {
       this.waiting.add(take?.readyAt, take?.takenAt)
       this.handling.add(take?.seenAt, now)
     }
-    for (const [sequence, { value, modTime }] of taken) {
-      const readyAt = hasItemTimes ? modTime : undefined
+    // The row of a taken item has the time at which it became ready.
+    for (const [sequence, { value, modTime: readyAt }] of taken) {
       this.#held.delete(sequence)
       this.#held.set(sequence, { seenAt: now, attempts: decodeItem(value).attempts, readyAt, takenAt: counters?.modTime })
     }

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util'
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { decodeLimits } from '../rules/queue-extras.js'
 import { longestWaiting } from '../../requests/protocol/backlog-order.js'
 import { listNames } from '../../recipes/shared/list-names.js'
@@ -51,11 +50,10 @@ export class QueueMonitor {
   /** The queues that have changed during the running reading. */
   #changed: Set<string> | undefined
   #reading: Promise<QueueReading[]> | undefined
-  #hasItemTimes = false
 
   constructor (
     private readonly state: Pick<KvState, 'rowNow' | 'rows' | 'observe'>, private readonly clock: Pick<Clock, 'wall'>,
-    private readonly commandSet: () => number, private readonly share: Share
+    private readonly share: Share
   ) {
     this.#knownSince = this.#startedAt = clock.wall()
     this.close = state.observe({
@@ -148,8 +146,7 @@ export class QueueMonitor {
     this.#markStale(name)
     this.#noteLimits(name, change.limits)
     if (change.taken.length + change.ended.length === 0) return
-    this.#hasItemTimes ||= this.commandSet() >= NEEDED_SETS.itemTimes
-    this.#activityOf(name).add(change, this.clock.wall(), this.#hasItemTimes)
+    this.#activityOf(name).add(change, this.clock.wall())
   }
 
   #activityOf (name: string): QueueActivity {

@@ -1,11 +1,11 @@
 import { Repeater } from '../../base/async/repeater.js'
 import { messageOf } from '../../errors.js'
-import { encodeKvCommand } from '../../machine/index.js'
+import { encodeKvCommand } from '../index.js'
 import { FIRST_COUNTED_ROWS, MAX_COUNTED_ROWS } from '../rules/quota.js'
 import { readResultOf } from '../../requests/protocol/kv-results.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
-import type { KvState } from '../../machine/index.js'
+import type { KvState } from '../../machine/types.js'
 
 const TRY_AGAIN_MS = 250
 

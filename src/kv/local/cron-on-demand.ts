@@ -1,8 +1,8 @@
 import { prefixRange } from '../../base/bytes.js'
 import type { ChangeFeed, Wait } from './change-feed.js'
-import type { KvState } from '../../machine/index.js'
 import type { CronScheduler } from '../../recipes/cron/scheduler.js'
 import type { Log } from '../../base/log.js'
+import type { KvState } from '../../machine/types.js'
 
 export interface CronOnDemandInit {
   readonly state: Pick<KvState, 'rows'>

@@ -1,9 +1,8 @@
 import { InvalidArgumentError, messageOf, UnknownOutcomeError } from '../../errors.js'
 import { bounded } from '../../base/async/signals.js'
 import { prefixRange } from '../../base/bytes.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { encodeKvCommand, isPlainWrite, quotaBudget } from '../../machine/index.js'
-import { hasDatedPush } from '../../machine/kv/definitions/dated-pushes.js'
+import { encodeKvCommand, isPlainWrite, quotaBudget } from '../index.js'
+import { hasDatedPush } from '../definitions/dated-pushes.js'
 import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
 import { followAdmission, loadingError, whenFresh } from './fresh-state.js'
@@ -29,8 +28,8 @@ import type { RequiredFreshness } from '../../requests/protocol/queries.js'
 import type { CronScheduler } from '../../recipes/cron/scheduler.js'
 import type { FreshStateInit, OpenState } from './fresh-state.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { KvState } from '../../machine/index.js'
 import type { Log } from '../../base/log.js'
+import type { KvState } from '../../machine/types.js'
 
 /** A member counts as one with readers for this long after a read, in ms. */
 const READERS_STAY_MS = 10_000
@@ -180,7 +179,7 @@ export class LocalKv {
       open.locks = undefined
     }
     open.queues = leads
-      ? open.queues ?? new QueueMonitor(open.state, this.init.clock, () => commandSetOf(open.group.status().configuration), this.init.share)
+      ? open.queues ?? new QueueMonitor(open.state, this.init.clock, this.init.share)
       : undefined
     open.time.update(term)
     if (leads) open.cron.start()
@@ -263,7 +262,6 @@ function makeLeaderServices ({ group, state, feed, time }: OpenKv, init: LocalKv
     leases: new LeaseKeeper({
       namespace, state, clock, log,
       heartbeatMs: options.timings.heartbeatMs,
-      notesExpiry: () => commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
       group: {
         leads, propose,
         lastApplyLagMs: () => group.lastApplyLagMs,

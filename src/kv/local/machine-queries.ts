@@ -10,9 +10,9 @@ import type { FreshStateInit, OpenState } from './fresh-state.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { Deadlines } from '../../base/async/signals.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { MachineAdapter } from '../../machine/index.js'
 import type { RequestOptions } from '../../requests/protocol/leader-call.js'
 import type { Answer, Query } from '../../requests/protocol/queries.js'
+import type { MachineAdapter } from '../../machine/machine-adapter.js'
 
 export interface MachineQueriesInit extends FreshStateInit {
   readonly deadlines: Deadlines

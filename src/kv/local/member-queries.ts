@@ -3,7 +3,6 @@ import { checkInteger } from '../../base/arguments.js'
 import { bounded } from '../../base/async/signals.js'
 import { mayPauseAt } from '../../scheduling/steps.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { MAX_PAGE, PAGE } from '../../requests/handle/kv-operations.js'
 import { LeaseRights } from '../../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
@@ -129,7 +128,7 @@ export class MemberQueries {
     absorbed: async (query, options) => await this.#atLeader(query, queryNames.absorbed, options, async group => {
       // This confirms the leader. It has applied every merge that is complete, so there is no need to wait for its backlog.
       if (!group.closed) await this.init.kv.atLeader.leases.keepAlive([])
-      return { revision: this.#absorbedRevision, isChecked: commandSetOf(group.status().configuration) >= NEEDED_SETS.absorbedChecks }
+      return { revision: this.#absorbedRevision }
     }),
     unattended: async (query, options) => {
       checkKey(queueKeys(query.queue).counters, this.init.options.limits)

@@ -1,5 +1,4 @@
 import { bounded } from '../../base/async/signals.js'
-import { defer } from '../../base/async/deferred.js'
 import { BusyError, InvalidArgumentError, isError, NotAuthorizedError } from '../../errors.js'
 import { failureOf, responseBytes } from '../../wire/index.js'
 import { SET_WEIGHT, SMALL_SET_FACTOR } from '../../mesh/peers/poll-limit.js'
@@ -175,7 +174,7 @@ class WaitSet {
     const hasWork = (): boolean => source.isDue || this.#unchecked.length > 0
     while (!this.#isClosed) {
       // Before the work, because a wake-up during the work must not be lost.
-      const woken = defer<void>()
+      const woken = Promise.withResolvers<void>()
       this.#wake = woken.resolve
       signal?.throwIfAborted()
       checkServing()

@@ -10,7 +10,7 @@ import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
  * The replicated clock, and the index of due times.
  *
  * The clock counts milliseconds from an arbitrary origin. Leaders advance it by their monotonic clocks, so it never runs faster than real
- * time. See kv-service/leader/clock-keeper.ts, and downtime.ts beside it for the time in which no member runs.
+ * time. See kv/leader/clock-keeper.ts, and downtime.ts beside it for the time in which no member runs.
  *
  * To make a command depend on time:
  *
@@ -25,7 +25,7 @@ import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
  * whatever it concludes from the time, if that must stay true.
  *
  * A second index has the entries that wait for a date, in ms since 1970. The leader proposes a `date-tick` when the clocks of a majority of
- * the voters have passed the first one. See kv-service/leader/date-keeper.ts.
+ * the voters have passed the first one. See kv/leader/date-keeper.ts.
  *
  * The rows, under `\0clock/`:
  *

@@ -56,7 +56,7 @@ export const MAX_KEPT_FAILURES = 5
 const PERIOD_PARTS = 32
 /** No real number reaches this. One that a program wrote directly could overflow into a number that cannot be encoded. */
 const MAX_NUMBER = 2 ** 52
-/** `isFollowed` is stored by adding this to the number of notes, because older clients cannot read a row with a further field. */
+/** `isFollowed` is stored by adding this to the number of notes, because clients read this row, and would refuse a further field. */
 const FOLLOWED = 2 ** 40
 
 /** Returns the date that a delayed item waits for, or undefined if it waits for the replicated clock. */

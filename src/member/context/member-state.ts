@@ -170,12 +170,13 @@ export class MemberState {
   checkOpen (): void {
     if (this.isDeleted) throw deletedError(this.namespace)
     if (this.#state === 'closed' || this.isStopping) {
-      const why = this.init.node.isStopping?.() === true ? ', because its node has stopped' : ' on this node: join it again'
-      throw new HandleClosedError(`${this.namespace} is closed${why}`)
+      const why = this.init.node.isStopping?.() === true ? ', because its node has stopped: start it' : ' on this node: join it again'
+      throw new HandleClosedError(`${this.namespace} is closed${why}, or use another node`)
     }
     if (this.#failure !== undefined) throw this.#failure
     if (this.#state === 'removed' && this.group === undefined) {
-      throw new HandleClosedError(`This node was removed from ${this.namespace}: close the handle and join again to come back`)
+      throw new HandleClosedError(`This node was removed from ${this.namespace}: use another node. To come back, ` +
+        'close the handle and join again, or use "raftmesh member add"')
     }
   }
 

@@ -1,5 +1,6 @@
 import type { BootstrapDialer } from '../../mesh/bootstrap/bootstrap-dialer.js'
-import type { NodePools } from '../../node/pools/node-pools.js'
+import type { KeyValue } from '../../recipes/key-value.js'
+import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { ActiveNamespaces } from './active-namespaces.js'
 import type { Openings } from './openings.js'
 import type { AddressBook } from '../../mesh/peers/address-book.js'
@@ -30,15 +31,14 @@ import type { NodeHealth } from '../../health/node-health.js'
 import type { NodeSpace } from '../../health/space/node-space.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeriodicSweep, Visited } from '../../scheduling/periodic-sweep.js'
-import type { Staggerer } from '../../scheduling/pacer.js'
+import type { Pacer } from '../../scheduling/pacer.js'
 import type { TaskLimit } from '../../scheduling/task-limit.js'
 import type { Scheduler } from '../../scheduling/scheduler.js'
-import type { Turns } from '../../base/async/turns.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous, Routing } from '../../formation/index.js'
-import type { KvBudgets } from '../../machine/index.js'
+import type { KvBudgets } from '../../kv/index.js'
 import type { Deletions, OrderedStore } from '../../storage/index.js'
-import type { BackupPiece, GroupKeyRings, LeaderLoad } from '../../wire/index.js'
+import type { BackupPiece, GroupKeyRings, LeaderLoad, Outstanding } from '../../wire/index.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
@@ -74,6 +74,29 @@ export interface LeaderBalancing {
    * @throws ClosedError if this node is stopping, NotAuthorizedError if the peer shares no group with it
    */
   answer: (from: string, load: LeaderLoad) => LeaderLoad
+}
+
+/** What the namespaces of a node need from its pools. */
+export interface MemberPools {
+  /** Returns whether the program has opened a pool of this name, even if that is closed by now. */
+  has: (name: string) => boolean
+  /** Returns whether a pool of this name is open, or is being opened. */
+  runs: (name: string) => boolean
+  /** Returns whether a namespace is the directory of a pool that the node {@link has}, or one of its namespaces. */
+  contains: (namespace: string) => boolean
+  /** Returns whether a namespace is the directory of an optional pool that is open or being opened, or one of its namespaces. */
+  hasOptional: (namespace: string) => boolean
+  /**
+   * Prepares the removal of a member from a group, if that belongs to a pool. Resolves with true if the member has left meanwhile.
+   *
+   * @param isLeaving - the member leaves by its own decision
+   * @throws MembershipError if the pool needs the member
+   */
+  beforeRemoval: (namespace: string, peer: string, isLeaving: boolean, options: WhenReadyOptions) => Promise<boolean>
+  /** @throws MembershipError if the namespace is the directory of a pool that still has namespaces */
+  beforeDestroy: (kv: KeyValue, options: { signal?: AbortSignal | undefined, consistency: 'linearizable' | 'stale' }) => Promise<void>
+  /** Resolves with what is left of a node's leaving or drain, or else with why the pool is not ready. Undefined unless it is open. */
+  outstanding: (name: string, of: { leave?: string | undefined, drain?: string | undefined }) => Promise<Partial<Outstanding> | undefined>
 }
 
 /** Everything that all namespaces of a node share. */
@@ -128,9 +151,9 @@ export interface NodeContext {
   /** Limits how many groups without a leader ask at the same time whether this node was removed. */
   readonly inquiries: TaskLimit
   /** Limits how many groups this node joins at the same time. */
-  readonly joinings: Turns
-  /** Limits how many namespaces the program leaves, destroys or hands over at the same time. */
-  readonly procedures: Turns
+  readonly joinings: TaskLimit
+  /** Limits how many namespaces this node leaves, destroys or hands over at the same time. */
+  readonly procedures: TaskLimit
   /** Limits how many namespaces seal a page of their records again at the same time. */
   readonly reseals: TaskLimit
   readonly stopWindow: StopWindow
@@ -175,7 +198,7 @@ export interface NodeContext {
   readonly balancer: LeaderBalancing | undefined
   /** Returns whether this is the node's operator token, which gives a client the node's own rights. */
   readonly isOperator: (token: string) => boolean
-  readonly pools: NodePools
+  readonly pools: MemberPools
   /** Returns the reasons why this node should not stop now. */
   readonly objectionsToStop: () => Promise<ReadonlyArray<{ readonly namespace?: string, readonly why: string }>>
   /** Limits the polls of peers that wait on this node. */
@@ -187,7 +210,7 @@ export interface NodeContext {
   /** Limits the consumers of peers that wait on this node until the leader calls them. */
   readonly idleConsumers: PollLimit
   /** Spreads the changes of policy that this node's groups make by themselves. */
-  readonly policyStaggerer: Staggerer
+  readonly policyPacer: Pacer
   /** Creates a client for the group with this cluster id. It uses only other nodes, and only those that it trusts. */
   readonly makeGuest: (namespace: string, clusterId: Uint8Array, options: ClientOptions, peers: GuestPeers) => GuestClient
 }

@@ -20,7 +20,13 @@ type Reason = typeof REASONS[number]
 /** Time after which a refused opening is considered again, in ms. Those that run may hang in a program's own state machine. */
 const AGAIN_MS = 1_000
 
-/** `rank`: see `ActiveNamespaces.rankOf`. It is infinite if a call waits. */
+/**
+ * Uses within this time rank equally, and open in the order of their names, in ms. Each member sees a write at another moment. If each
+ * opened other namespaces first, their groups would hold elections in vain.
+ */
+const RANK_GRAIN_MS = 5_000
+
+/** `rank`: `ActiveNamespaces.rankOf` in grains. It is infinite if a call waits. */
 interface Opening { readonly namespace: string, reason: Reason, rank: number, readonly start: () => void }
 
 /** Lets a node open a few namespaces at a time, those in use first. They then work while the others are still loading. */
@@ -76,7 +82,7 @@ export class Openings {
 
   #turn (namespace: string, signal: AbortSignal | undefined): Promise<Opening> {
     return new Promise((resolve, reject) => {
-      const rank = this.active.rankOf(namespace)
+      const rank = Math.ceil(this.active.rankOf(namespace) / RANK_GRAIN_MS)
       const end = (): void => {
         unlisten()
         this.#waiting.delete(namespace)
@@ -126,7 +132,7 @@ export class Openings {
     for (const reason of REASONS) {
       const line = this.#lines[reason]
       while (line.size > 0) {
-        const [next] = reason === 'active' ? [[...line].reduce((a, b) => b.rank > a.rank ? b : a)] : line
+        const [next] = reason === 'active' ? [[...line].reduce((a, b) => opensBefore(b, a) ? b : a)] : line
         if (!this.#admits(next)) {
           this.#again = this.clock.setTimer(AGAIN_MS, () => { this.#startNext() })
           return
@@ -142,3 +148,5 @@ export class Openings {
     return rank > 0 && [...this.#running].filter(other => other.rank >= rank).length < this.admission.least
   }
 }
+
+const opensBefore = (a: Opening, b: Opening): boolean => a.rank === b.rank ? a.namespace < b.namespace : a.rank > b.rank

@@ -3,7 +3,7 @@ import { pause } from '../../base/async/signals.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Visited } from '../../scheduling/periodic-sweep.js'
-import type { ScrubAllowance } from '../../machine/index.js'
+import type { ScrubAllowance } from '../../kv/index.js'
 
 export interface ScrubLimits {
   /** Time in which each namespace is scrubbed once, in ms. Default 6 hours. */

@@ -14,7 +14,7 @@ import type { NodeContext } from '../context/node-context.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { Log } from '../../base/log.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { KvMachine } from '../../machine/index.js'
+import type { KvMachine } from '../../kv/index.js'
 import type { MemberId } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore } from '../../storage/index.js'
 

@@ -128,10 +128,10 @@ export class Repair {
   /** Resolves with the cluster id of the group that has taken over, by the rule that clients follow. Adds to `declined`. */
   async #successor (asked: readonly string[], declined: Set<string>, isSilenceEnough: boolean): Promise<Uint8Array> {
     const { node: { clock, port }, member: { namespace, signal } } = this.init
-    const [own, askedAt] = [hex(this.#identity.clusterId), clock.now()]
+    const own = hex(this.#identity.clusterId)
     const witnesses = await new ClaimWitnesses({ namespace, clock, port }).ask(asked, signal)
     for (const clusterId of declinedGroups(own, witnesses)) declined.add(clusterId)
-    const successor = successorOf({ own, members: allMembers(this.#configuration).map(peerOf), witnesses, askedAt, declined })
+    const successor = successorOf({ own, members: allMembers(this.#configuration).map(peerOf), witnesses, declined })
     if (successor === undefined || !(successor.isCertain || isSilenceEnough)) throw new Error('no other group has taken over')
     return new Uint8Array(Buffer.from(successor.clusterId, 'hex'))
   }

@@ -1,7 +1,6 @@
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../errors.js'
-import { KvMachine } from '../../machine/index.js'
+import { KvMachine } from '../../kv/index.js'
 import { allMembers } from '../../requests/protocol/group-view.js'
 import { peerOf } from '../../wire/index.js'
 import { MachineAlarm } from './machine-alarm.js'
@@ -19,10 +18,10 @@ import type { NodeContext } from '../context/node-context.js'
 import type { Log } from '../../base/log.js'
 import type { Visited } from '../../scheduling/periodic-sweep.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { MachineAdapter } from '../../machine/index.js'
 import type { Entry } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 import type { SnapshotOffer } from '../../wire/link/types.js'
+import type { MachineAdapter } from '../../machine/machine-adapter.js'
 
 export interface ScrubberInit {
   readonly group: GroupHandle
@@ -105,12 +104,7 @@ export class Scrubber implements Visited {
     const { clock, scrubs: { intervalMs } } = this.init.node
     const now = clock.wall()
     const isRecent = (at = -Infinity): boolean => at <= now && now - at < intervalMs
-    return !isRecent(this.comparedAt) && !isRecent(this.#triedAt) && !this.isBusy && this.#canMark
-  }
-
-  get #canMark (): boolean {
-    const { group, member } = this.init
-    return member.leading && commandSetOf(group.status().configuration) >= NEEDED_SETS.marks
+    return !isRecent(this.comparedAt) && !isRecent(this.#triedAt) && !this.isBusy && this.init.member.leading
   }
 
   /** See `GroupInit.onApplied`. */
@@ -141,7 +135,7 @@ export class Scrubber implements Visited {
     const { group, node: { clock }, log } = this.init
     const wasChecked = this.#hasMarkSinceVisit
     this.#hasMarkSinceVisit = false
-    if (this.#canMark) {
+    if (this.init.member.leading) {
       this.#triedAt = clock.wall()
       group.mark().catch((error: Error) => {
         log('the members do not compare their states this time: %s', error.message)
@@ -198,7 +192,7 @@ export class Scrubber implements Visited {
   /** Has all members scrub and compare, once in a term. That may find the damage, or show that their states are equal after all. */
   #onDispute (): void {
     const { term } = this.init.group.status()
-    if (!this.#canMark || this.#disputedTerm === term) return
+    if (!this.init.member.leading || this.#disputedTerm === term) return
     this.#disputedTerm = term
     this.visit()
   }
@@ -208,7 +202,7 @@ export class Scrubber implements Visited {
     const { group, log } = this.init
     const contradicting = this.fingerprints?.contradicting ?? []
     const isEqual = (member: string): boolean => members.some(({ peer, result }) => peer === peerOf(member) && result === 'equal')
-    if (contradicting.length === 0 || !this.#canMark || ![group.self, ...contradicting].every(isEqual)) return
+    if (contradicting.length === 0 || !this.init.member.leading || ![group.self, ...contradicting].every(isEqual)) return
     this.#disputedTerm = undefined
     group.mark({ isFresh: true }).catch((error: Error) => { log('the fingerprints were not begun anew: %s', error.message) })
   }

@@ -178,7 +178,7 @@ export class LeaderBalancer implements LeaderBalancing {
     const { engine } = this.init
     const loads = new Map<string, number>()
     await Promise.all([...engine.neighbours].map(async peer => {
-      // A peer that does not respond may have failed, is loading or stopping, or has an older version. It gets no groups.
+      // A peer that does not respond may have failed, or is loading or stopping. It gets no groups.
       const response = await this.#request(peer, { leads: this.#leads, groups: [], chosen: [] }).catch(() => undefined)
       if (response !== undefined) loads.set(peer, response.leads)
     }))

@@ -1,7 +1,7 @@
 import { Backoff } from '../../base/async/backoff.js'
 import { Repeater } from '../../base/async/repeater.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { InvalidArgumentError, MembershipError, messageOf } from '../../errors.js'
+import { MembershipError, messageOf } from '../../errors.js'
 import { incarnationOf, peerOf } from '../../wire/index.js'
 import { foundedPolicy } from '../../access/policy-edits.js'
 import { allMembers, isMember } from '../../requests/protocol/group-view.js'
@@ -134,11 +134,8 @@ export class CommandSets {
     try {
       await tell(leader, { incarnation: incarnationOf(group.self), commandSet })
     } catch (error) {
-      // A leader that knows only the first command set does not know this request either.
-      if (!(error instanceof InvalidArgumentError)) {
-        log('the leader does not know the command set of this member yet: %s', messageOf(error))
-        return
-      }
+      log('the leader does not know the command set of this member yet: %s', messageOf(error))
+      return
     }
     telling.dueAt = Infinity
     this.changed()

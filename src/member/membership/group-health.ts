@@ -23,9 +23,6 @@ const ASK_MS = 3_000
 /** Pauses after a failed request. The leader of a quiet group may not measure the number again for a day. */
 const RETRY = { minMs: 3_000, maxMs: 10 * 60_000 }
 
-/** The ends of the faults by which a leader of version 0.1.0 says that voters are only short of space. */
-const ONLY_SHORT = /is short of disk space$|^writes that need more space are refused$/
-
 export function safetyOnWire (safety: GroupSafety | undefined): WireSafety {
   if (safety === undefined) return { faults: [] }
   const { faultTolerance, faults, lacksOnlySpace = false, uncounted } = safety
@@ -35,8 +32,7 @@ export function safetyOnWire (safety: GroupSafety | undefined): WireSafety {
 export function safetyFromWire (wire: WireSafety = { faults: [] }): GroupSafety | undefined {
   const { faultTolerance, faults, lacksOnlySpace, uncounted } = wire
   if (faultTolerance === undefined) return undefined
-  const isOnlyShort = lacksOnlySpace ?? (faults.length > 0 && faults.every(fault => ONLY_SHORT.test(fault)))
-  return { faultTolerance, faults, ...isOnlyShort ? { lacksOnlySpace: true } : {}, ...uncounted && { uncounted: uncounted.peers } }
+  return { faultTolerance, faults, ...lacksOnlySpace === true && { lacksOnlySpace }, ...uncounted && { uncounted: uncounted.peers } }
 }
 
 /**

@@ -83,7 +83,7 @@ export class Membership {
   constructor (
     private readonly host: MembershipHost, private readonly group: GroupHandle, readonly uptime: GroupUptime, private readonly stops: Stops
   ) {
-    const { member, node: { clock, commandSet, policyStaggerer, random }, peers, formation, log } = host
+    const { member, node: { clock, commandSet, policyPacer, random }, peers, formation, log } = host
     this.#openedAt = clock.now()
     this.#seniority = new Seniority(group.self, formation.foundedAt)
     this.health = stops.of(new GroupHealth({
@@ -96,7 +96,7 @@ export class Membership {
     if (commandSetOf(group.status().committedConfiguration) >= COMMAND_SET) return
     this.commandSets = stops.of(new CommandSets({
       group, member, clock, random, log, commandSet,
-      takeTurn: () => policyStaggerer.take(),
+      takeTurn: () => policyPacer.reserve(),
       tell: async (leader, knownCommands) => await peers.request(leader, { knownCommands })
     }))
   }
@@ -166,9 +166,8 @@ export class Membership {
     const gone = this.#departures.note(allMembers(configuration), configurationPending)
     if (!member.leading) return
     for (const peer of gone.map(peerPart)) {
-      // A follower may learn of a removal long afterwards, so only the leader notes its time. Older versions have recorded no uptime,
-      // so their group would seem to have been down before the removal.
-      if (commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts) this.uptime.noteRemoval(peer)
+      // A follower may learn of a removal long afterwards, so only the leader notes its time.
+      this.uptime.noteRemoval(peer)
       this.#tellRemoved(peer, configurationIndex)
     }
   }
@@ -239,7 +238,6 @@ export class Membership {
     const ports = {
       clock, namespace, group,
       steward: this.#steward,
-      requireAppointments: async () => { await this.commandSets?.require(NEEDED_SETS.appointedVoters, 'An even number of voters') },
       pause: async (ms: number) => { await pause(clock, ms) }
     }
     // Gives up a little before the caller does, so that the caller learns the reason.
@@ -299,12 +297,12 @@ export class Membership {
   get #unknownSenders (): UnknownSenders { return this.#madeUnknownSenders ??= this.stops.of(this.#makeUnknownSenders()) }
 
   #makeProvisionalTimer (): ProvisionalTimer {
-    const { access, editPolicy, node: { clock, policyStaggerer }, options, peers } = this.host
+    const { access, editPolicy, node: { clock, policyPacer }, options, peers } = this.host
     return new ProvisionalTimer({
       clock, editPolicy,
       openedAt: this.#openedAt,
       phaseMs: options.bootstrap.timeout,
-      takeTurn: () => policyStaggerer.take(),
+      takeTurn: () => policyPacer.reserve(),
       isProvisional: () => access.isProvisional,
       hasRival: () => peers.otherGroups.list.length > 0 || access.waitsFor !== undefined,
       lacksSearch: () => peers.lacksSearch
@@ -356,6 +354,7 @@ export class Membership {
       clusterId: group.clusterId,
       inquiries,
       joinings,
+      openings: host.node.openings,
       role,
       wasMember: this.#wasSettled,
       wish: host,

@@ -13,8 +13,9 @@ const LOOKS = { minMs: 3_000, maxMs: 15_000 }
 /** Pause before the look that confirms a finding, in ms. A peer that has just started may be about to connect. */
 const CONFIRM_MS = 1_000
 const TIMEOUT_MS = 5_000
-const REMEDY = 'Start a node that all can reach with relay: true, or forward a port to each node, ' +
-  'or set announce to an address that the others can dial. If a relay runs, each node needs its key, and a version that knows relays'
+const REMEDY = 'Start a node that all can reach with relay: true (--relay), or forward a port to each node, ' +
+  'or set announce (--announce) to an address that the others can dial. ' +
+  'If a relay runs, each node needs its key, and a version that knows relays'
 
 export interface MissingPathsInit {
   readonly node: NodeContext
@@ -81,7 +82,7 @@ export class MissingPaths {
     const { deadlines, exchange } = this.init.node
     const pauseMs = this.#suspects.length > this.unreached.length ? CONFIRM_MS : backoffMs(this.#looks++, LOOKS)
     this.#nextLook = deadlines.add(pauseMs, () => {
-      this.#nextLook = deadlines.add(exchange.witnessTurns.take(), () => {
+      this.#nextLook = deadlines.add(exchange.witnessPacer.reserve(), () => {
         void this.#askWitnesses().finally(() => {
           this.#nextLook = undefined
           this.watch()

@@ -43,7 +43,7 @@ export interface NamespacePeersInit {
   readonly isFounder: () => boolean
 }
 
-/** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `net/peers/`. */
+/** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `mesh/peers/`. */
 export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   readonly candidates: Candidates
   readonly otherGroups: OtherGroups

@@ -1,5 +1,6 @@
 import { describeNode, listNodes } from '../../mesh/peers/describe-node.js'
 import { isOfPool } from './chosen-group.js'
+import { shell } from '../../base/shell.js'
 import type { MemberView } from '../context/member-state.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -43,7 +44,8 @@ function absentNodes ({ node: { exchange }, options }: Parts, survey: Survey | u
 function describeAbsent (parts: Parts, peers: readonly string[]): string {
   const { namespace } = parts.member
   return `${list(parts, peers)} ${peers.length === 1 ? 'runs' : 'run'} without ${namespace}, so its group has too few nodes, ` +
-    `and this node is not ready. To let a rolling update go on, open ${namespace} with optional: true`
+    `and this node is not ready. To let a rolling update go on, open ${namespace} with optional: true ` +
+    shell`(--optional ${namespace})`
 }
 
 function describeAwaited ({ member: { namespace } }: Parts, addresses: readonly string[]): string {

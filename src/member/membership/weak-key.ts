@@ -22,7 +22,8 @@ export async function refuseWeakFounding ({ namespace, options, node }: Host, fo
   const key = weakFoundingKey(options)
   if (key === undefined) return
   const late = (): Error => weakKeyError(key, `found a group of ${namespace}`,
-    '. A group that has this key already can still be joined, but none has responded. To wait for it, set bootstrap.mode "join"')
+    '. A group that has this key already can still be joined, but none has responded. ' +
+      'To wait for it, set bootstrap.mode "join" (--bootstrap-mode join)')
   if (options.bootstrap.mode === 'force' || await node.isUnknown?.() === true) throw late()
   await bounded(forming, { deadlines: node.deadlines, ms: options.bootstrap.timeout, signal, late })
 }

@@ -3,10 +3,12 @@ import { ClosedError, UnavailableError } from '../../errors.js'
 import { splitRouters } from '../libp2p/content-routers.js'
 import { peerIdOf } from '../../wire/index.js'
 import { supports } from '../peers/probe.js'
-import { dhtDefect } from '../../net/dht/dht-defect.js'
 import { isPublicDht } from './dht-protocol.js'
 import { NEAREST } from './distance.js'
 import { OtherRouter } from './other-router.js'
+import type { Connection, Libp2pEvents, PeerId, RoutingOptions } from '@libp2p/interface'
+import type { QueryEvent } from '@libp2p/kad-dht'
+import type { CID } from 'multiformats/cid'
 import type { DhtPeers } from './dht-peers.js'
 import type { AddressKeeper } from '../peers/address-keeper.js'
 import type { RaftComponents } from '../peers/raft-components.js'
@@ -15,9 +17,6 @@ import type { Routing } from '../../formation/index.js'
 import type { Log } from '../../base/log.js'
 import type { ContentRouter } from '../libp2p/content-routers.js'
 import type { Kad } from '../libp2p/kad.js'
-import type { Connection, Libp2pEvents, PeerId, RoutingOptions } from '@libp2p/interface'
-import type { QueryEvent } from '@libp2p/kad-dht'
-import type { CID } from 'multiformats/cid'
 
 /** How long a query that has seen the whole mesh counts, in ms. */
 const RECENT_MS = 10_000
@@ -261,4 +260,18 @@ export class DhtRouting implements Routing {
     (event.messageName === 'ADD_PROVIDER' ? stored : answered).add(event.from.toString())
     for (const peer of [event.from, ...event.closer.map(({ id }) => id)]) if (!peer.equals(self)) named.set(peer.toString(), peer)
   }
+}
+
+/** Says why the DHT that a program has configured cannot connect this node's namespaces, and what helps. Undefined if it can. */
+function dhtDefect (kad: Kad, { peerId, addressManager }: Pick<RaftComponents, 'addressManager' | 'peerId'>): string | undefined {
+  const multiaddrs = addressManager.getAddresses()
+  if (addressManager.getListenAddrs().length === 0 || multiaddrs.length === 0) return undefined
+  const dropsAddresses = kad.peerInfoMapper?.({ id: peerId, multiaddrs }).multiaddrs.length === 0
+  const found = [
+    ...kad.getMode() === 'client' ? [{ defect: 'is in client mode', option: 'clientMode: false' }] : [],
+    ...dropsAddresses ? [{ defect: 'drops its addresses', option: 'peerInfoMapper: passthroughMapper' }] : []
+  ]
+  if (found.length === 0) return undefined
+  return `The DHT of this node ${found.map(({ defect }) => defect).join(' and ')}. Nodes with different bootstrap addresses may not find ` +
+    `each other, and found two groups of one namespace: give kadDHT() ${found.map(({ option }) => option).join(' and ')}`
 }

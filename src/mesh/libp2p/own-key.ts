@@ -2,7 +2,7 @@ import type { AbortOptions, MessageStream, PeerId, Upgrader } from '@libp2p/inte
 
 export interface EncryptingComponents {
   readonly peerId: PeerId
-  readonly upgrader: { readonly getConnectionEncrypters?: Upgrader['getConnectionEncrypters'] | undefined }
+  readonly upgrader: Pick<Upgrader, 'getConnectionEncrypters'>
 }
 
 /**
@@ -12,7 +12,7 @@ export interface EncryptingComponents {
 export function onOwnKey (
   { peerId, upgrader }: EncryptingComponents, meet: (stream: MessageStream, options: AbortOptions) => Promise<void>
 ): void {
-  for (const encrypter of upgrader.getConnectionEncrypters?.().values() ?? []) {
+  for (const encrypter of upgrader.getConnectionEncrypters().values()) {
     for (const method of ['secureInbound', 'secureOutbound'] as const) {
       const secure = encrypter[method].bind(encrypter)
       encrypter[method] = async (connection, options) => {

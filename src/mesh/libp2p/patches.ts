@@ -8,6 +8,7 @@ import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
 import { filterNewPeers, setRefreshInterval } from './kad.js'
 import { portableNoise } from './noise-crypto.js'
 import { onOwnKey } from './own-key.js'
+import { sendSignsOfLife } from './signs-of-life.js'
 import { tunedNoise, tunedYamux } from './tuning.js'
 import type { Libp2p } from '@libp2p/interface'
 
@@ -19,18 +20,21 @@ export interface Libp2pPatches {
   readonly gateConnections?: typeof gateConnections
   /** Absent without the patches: a node then takes every process with its key for itself. */
   readonly onOwnKey?: typeof onOwnKey
+  readonly sendSignsOfLife: typeof sendSignsOfLife
   readonly endAddressTimer: typeof endAddressTimer
   readonly filterNewPeers: typeof filterNewPeers
   readonly setRefreshInterval: typeof setRefreshInterval
 }
 
 const patched: Libp2pPatches = {
-  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateConnections, onOwnKey, endAddressTimer, filterNewPeers, setRefreshInterval
+  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateConnections, onOwnKey, sendSignsOfLife, endAddressTimer, filterNewPeers,
+  setRefreshInterval
 }
 const stock: Libp2pPatches = {
   noise: portableNoise,
   yamux: init => () => new GuardedMuxerFactory(yamux(init)()),
   guardMuxers: () => {},
+  sendSignsOfLife: () => {},
   endAddressTimer: () => {},
   filterNewPeers: () => {},
   setRefreshInterval: () => {}

@@ -5,7 +5,7 @@
 import { Socket } from 'node:net'
 import { hasFields } from './known-object.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { Connection, Libp2pEvents, TypedEventTarget } from '@libp2p/interface'
+import type { Connection } from '@libp2p/interface'
 
 /** A smaller read is no part of a long message, because TCP's segments hold more. So one sign never causes another. */
 export const SEGMENT_BYTES = 500
@@ -19,23 +19,11 @@ const watched = new WeakSet<Socket>()
 /** Returns the number of listeners that this module has added to a socket. They keep none of its data. */
 export const signListeners = (socket: Socket): number => Number(watched.has(socket))
 
-interface Components {
-  readonly events: TypedEventTarget<Libp2pEvents>
-  readonly connectionManager: { readonly getConnections: () => Connection[] }
-}
-
 /**
- * Makes the connections of a node send a few bytes while a long message arrives and they send nothing else. They need TCP and yamux.
- * Returns a function that ends this for new connections.
+ * Makes a connection send a few bytes while a long message arrives and it sends nothing else. It needs TCP and yamux. Call it only for a
+ * peer that runs raftmesh: some versions of nim-libp2p close the connection for a frame of an unknown stream.
  */
-export function sendSignsOfLife ({ events, connectionManager }: Components, clock: Pick<Clock, 'now'>): () => void {
-  const onOpen = ({ detail }: Libp2pEvents['connection:open']): void => { watch(detail, clock) }
-  for (const connection of connectionManager.getConnections()) watch(connection, clock)
-  events.addEventListener('connection:open', onOpen)
-  return () => { events.removeEventListener('connection:open', onOpen) }
-}
-
-function watch (connection: Connection, clock: Pick<Clock, 'now'>): void {
+export function sendSignsOfLife (connection: Connection, clock: Pick<Clock, 'now'>): void {
   const { maConn, muxer } = connection as { maConn?: { socket?: unknown }, muxer?: unknown }
   const socket = maConn?.socket
   if (!(socket instanceof Socket) || watched.has(socket) || connection.multiplexer !== '/yamux/1.0.0') return

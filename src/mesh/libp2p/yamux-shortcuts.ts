@@ -1,5 +1,6 @@
 import { StreamState } from '@chainsafe/libp2p-yamux/stream'
 import { allocateShared } from '../../base/bytes.js'
+import { readU32, writeU32 } from '../../base/codec.js'
 import { withoutHeader } from '../../base/memory/free.js'
 import { hasFields } from './known-object.js'
 import { MAX_NOISE_PLAINTEXT } from './noise-shortcuts.js'
@@ -80,9 +81,9 @@ function addStreamShortcut (connection: MessageStream, muxer: YamuxMuxer, stream
 
 function encodeDataFrame (streamId: number, data: Uint8Array): Uint8Array {
   const frame = allocateShared(HEADER_BYTES + data.byteLength)
-  writeUint32(frame, 0, 0)
-  writeUint32(frame, 4, streamId)
-  writeUint32(frame, 8, data.byteLength)
+  frame.fill(0, 0, 4)
+  writeU32(frame, 4, streamId)
+  writeU32(frame, 8, data.byteLength)
   frame.set(data, HEADER_BYTES)
   return frame
 }
@@ -90,10 +91,10 @@ function encodeDataFrame (streamId: number, data: Uint8Array): Uint8Array {
 /** Gives the data of complete frames to their streams. Returns the size of those frames. Stops at the first frame that is not simple. */
 function readDataFrames (muxer: YamuxMuxer, data: Uint8Array): number {
   let at = 0
-  while (at + HEADER_BYTES <= data.byteLength && readUint32(data, at) === 0) {
-    const streamId = readUint32(data, at + 4)
+  while (at + HEADER_BYTES <= data.byteLength && readU32(data, at) === 0) {
+    const streamId = readU32(data, at + 4)
     const start = at + HEADER_BYTES
-    const end = start + readUint32(data, at + 8)
+    const end = start + readU32(data, at + 8)
     const stream = muxer.streams.find(stream => stream.streamId === streamId)
     if (end > data.byteLength || stream === undefined || end - start > stream.recvWindowCapacity) break
     stream.recvWindowCapacity -= end - start
@@ -102,15 +103,4 @@ function readDataFrames (muxer: YamuxMuxer, data: Uint8Array): number {
     at = end
   }
   return at
-}
-
-function readUint32 (bytes: Uint8Array, at: number): number {
-  return ((bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3]) >>> 0
-}
-
-function writeUint32 (bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value >>> 24
-  bytes[at + 1] = value >>> 16
-  bytes[at + 2] = value >>> 8
-  bytes[at + 3] = value
 }

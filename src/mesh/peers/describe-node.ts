@@ -1,4 +1,5 @@
 import { isLoopback } from './addresses.js'
+import { listFirst } from '../../base/list-first.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -23,6 +24,5 @@ export function describeNode (node: NamedNode): string {
 
 /** Returns the first few of these peers for a message, and the number of the others. */
 export function listNodes (peers: readonly string[], describe: (peer: string) => string): string {
-  const named = peers.slice(0, MAX_NAMED).map(peer => describe(peer)).join(' and ')
-  return peers.length > MAX_NAMED ? `${named} and ${peers.length - MAX_NAMED} more` : named
+  return listFirst(peers.slice(0, MAX_NAMED).map(peer => describe(peer)), MAX_NAMED, ' and ', peers.length)
 }

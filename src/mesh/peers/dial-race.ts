@@ -1,4 +1,3 @@
-import { defer } from '../../base/async/deferred.js'
 import { asError } from '../../errors.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 
@@ -47,7 +46,7 @@ export class DialRace {
   readonly #names = new Set<string>()
   readonly #waiting: Path[] = []
   readonly #attempts: Attempt[] = []
-  readonly #started = defer()
+  readonly #started = Promise.withResolvers<void>()
   #next: Timer | undefined
   #hasHeld = false
   #hasEnded = false

@@ -150,7 +150,7 @@ export class DirectPaths {
   }
 }
 
-const carriesRaft = ({ streams }: Connection): boolean => streams.some(({ protocol }) => protocol?.startsWith(COMMAND_PROTOCOL))
+const carriesRaft = ({ streams }: Connection): boolean => streams.some(({ protocol }) => protocol.startsWith(COMMAND_PROTOCOL))
 
 const directAddresses = (peer: Peer | undefined): string[] =>
   peer?.addresses.flatMap(({ multiaddr }) => isCircuit(multiaddr) ? [] : [multiaddr.toString()]) ?? []

@@ -118,7 +118,7 @@ export class Introductions implements Introducer {
         this.#observed.set(name, middle.toString(), parseObserved(introduction.observed))
         onConnected(middle)
       } catch (error) {
-        // Older nodes and plain relays do not know the request.
+        // Plain relays do not know the request.
         this.init.log('%p did not say where it sees %p: %s', middle, peer, asError(error).message)
       }
     }))

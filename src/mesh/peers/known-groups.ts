@@ -84,7 +84,7 @@ export class KnownGroups {
     return undefined
   }
 
-  /** Asks a peer which group it knows. Resolves with undefined if it knows none, does not respond, or is too old for the request. */
+  /** Asks a peer which group it knows. Resolves with undefined if it knows none, or does not respond. */
   async ask (peer: PeerId, { namespace, keys }: NamedGroup, options: SendOptions): Promise<string | undefined> {
     const readKnownGroup = { places: rendezvousDigests(namespace, keys) }
     const request = nodeRequest(options.timeoutMs, { readKnownGroup })

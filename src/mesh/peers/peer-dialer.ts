@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events'
 import { CODE_P2P } from '@multiformats/multiaddr'
-import { defer } from '../../base/async/deferred.js'
 import { abortReason, LinkedSignal, pause, timeLimit, untilSettled, whenAborted } from '../../base/async/signals.js'
 import { asError, ClosedError, isError, UnavailableError } from '../../errors.js'
 import { signedAddressesFirst } from '../libp2p/address-order.js'
@@ -17,7 +16,6 @@ import { dropOldest } from '../../base/drop-oldest.js'
 import type { Path } from './dial-race.js'
 import type { RaftComponents } from './raft-components.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Deferred } from '../../base/async/deferred.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { DialSettings } from '../libp2p/dial-settings.js'
 import type { Dialer } from '../../wire/index.js'
@@ -94,7 +92,7 @@ interface Dial {
   readonly peer: PeerId
   readonly goal: Goal
   readonly race: DialRace
-  readonly result: Deferred<Connection>
+  readonly result: PromiseWithResolvers<Connection>
   /** Ends the search of the DHT. */
   readonly ended: AbortController
   isSearching: boolean
@@ -235,7 +233,7 @@ export class PeerDialer implements Dialer {
 
   #begin (peer: PeerId, goal: Goal): Dial {
     const race = new DialRace(this.clock, () => { if (!dial.isSearching) this.#fail(dial) }, this.settings.addressMs)
-    const dial: Dial = { peer, goal, race, result: defer(), ended: new AbortController(), isSearching: true, callers: 0 }
+    const dial: Dial = { peer, goal, race, result: Promise.withResolvers(), ended: new AbortController(), isSearching: true, callers: 0 }
     this.#dials.set(keyOf(peer, goal), dial)
     this.#search(dial).then(() => {
       dial.isSearching = false

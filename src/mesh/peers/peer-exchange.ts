@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
-import { Staggerer } from '../../scheduling/pacer.js'
+import { Pacer } from '../../scheduling/pacer.js'
 import { isError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { nodeRequest } from '../../requests/protocol/requests.js'
@@ -79,8 +79,6 @@ interface Contact {
   readonly untold: Set<Presence>
   isRunning: boolean
   isInvited: boolean
-  /** The peer has ignored `Meet.forming` since it last connected. */
-  isOlder?: boolean
 }
 
 /** A peer that another one has named. `isNews`: its addresses are new. */
@@ -107,7 +105,7 @@ export interface PeerExchangeInit {
  */
 export class PeerExchange {
   /** Spreads the calls of `witness` that only serve messages. A node may have thousands of groups without a leader. */
-  readonly witnessTurns: Staggerer
+  readonly witnessPacer: Pacer
   readonly known: KnownGroups
   readonly onDisk: GroupsOnDisk
   readonly #table: RendezvousTable
@@ -139,7 +137,7 @@ export class PeerExchange {
     this.#table = new RendezvousTable(init.clock, init.components.connectionManager)
     this.known = new KnownGroups(init.components.peerId.toString(), init.port, init.store)
     this.onDisk = new GroupsOnDisk(init.store, init.log)
-    this.witnessTurns = new Staggerer(init.clock, WITNESS_SPACING_MS)
+    this.witnessPacer = new Pacer(init.clock, WITNESS_SPACING_MS)
     this.#checks = new PresenceChecks({
       clock: init.clock,
       log: init.log,
@@ -308,7 +306,7 @@ export class PeerExchange {
   askTogether (peer: string, presence: Presence, options: QuestionOptions): Promise<Absence | undefined> | undefined {
     if (this.excludes(peer, presence)) return Promise.resolve({ dormant: false, peers: [] })
     const mayHost = this.#presences.get(presence)?.some(key => this.#table.reportOf(key, peer) !== undefined) !== false
-    if (mayHost || !this.isConnected(peer) || this.#contacts.get(peer)?.isOlder === true || this.#stopping.signal.aborted) return undefined
+    if (mayHost || !this.isConnected(peer) || this.#stopping.signal.aborted) return undefined
     return this.#questions.ask(peer, presence, options)
   }
 
@@ -434,7 +432,7 @@ export class PeerExchange {
     if (this.#greeted.has(connection)) return
     this.#greeted.add(connection)
     const peer = connection.remotePeer.toString()
-    this.#contactOf(peer).isOlder = false
+    this.#contactOf(peer)
     for (const presence of this.#presences.keys()) {
       this.tell(peer, presence)
       if (presence.isForming()) presence.onContact(peer)
@@ -517,7 +515,6 @@ export class PeerExchange {
       const meet = { ...await this.#meetAt(stands), forming: { names: asked.map(({ namespace }) => namespace) } }
       const met = await this.#ask(peer, meet, '', { timeoutMs, signal: this.#stopping.signal })
       const named = met === undefined ? [] : await this.#takeIn(peer, stands, met)
-      contact.isOlder = met?.hosted === undefined
       if (met === undefined) return []
       return presences.map(presence => {
         const places = stands.flatMap((stand, i) => stand.presence === presence ? [met.places.at(i)] : [])
@@ -596,7 +593,7 @@ export class PeerExchange {
   #isConnected ({ id }: Pick<Contact, 'id'>): boolean { return this.init.components.connectionManager.getConnections(id).length > 0 }
 }
 
-/** Whether the error means that the peer serves no requests. It has no disk, and does not listen or is older than version 0.4.0. */
+/** Whether the error means that the peer serves no requests. It has no disk, and does not listen. */
 export function isOnlyClient (error: unknown): boolean {
   return error instanceof UnavailableError && isError(error.cause) && error.cause.name === 'UnsupportedProtocolError'
 }

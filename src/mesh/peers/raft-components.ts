@@ -10,9 +10,7 @@ export interface RaftComponents {
   readonly privateKey: PrivateKey
   readonly registrar: Registrar
   readonly connectionManager: ConnectionManager
-  readonly upgrader: Pick<Upgrader, 'getStreamMuxers'> & {
-    readonly getConnectionEncrypters?: Upgrader['getConnectionEncrypters'] | undefined
-  }
+  readonly upgrader: Pick<Upgrader, 'getConnectionEncrypters' | 'getStreamMuxers'>
   readonly addressManager: AddressManager
   readonly peerStore: PeerStore
   readonly contentRouting: ContentRouting

@@ -1,8 +1,6 @@
-import { defer } from '../../base/async/deferred.js'
 import { asError } from '../../errors.js'
 import { MAX_DIGESTS, MAX_NAMES } from '../../wire/index.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Deferred } from '../../base/async/deferred.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Absence, QuestionOptions } from '../../formation/index.js'
 
@@ -10,7 +8,7 @@ interface Subject { readonly keys: KeyRing | undefined }
 
 interface Question<S> extends QuestionOptions {
   readonly subject: S
-  readonly answer: Deferred<Absence | undefined>
+  readonly answer: PromiseWithResolvers<Absence | undefined>
 }
 
 /** The questions for one peer. */
@@ -50,7 +48,7 @@ export class SharedQuestions<S extends Subject> {
     const now = this.init.clock.now()
     const queue = this.#queues.get(peer) ?? { waiting: [], running: 0, gatherUntil: 0, deadline: Infinity, timer: undefined }
     this.#queues.set(peer, queue)
-    const answer = defer<Absence | undefined>()
+    const answer = Promise.withResolvers<Absence | undefined>()
     if (queue.waiting.push({ ...options, subject, answer }) === 1) queue.gatherUntil = now + this.init.gatherMs()
     if (now + options.maxDelayMs < queue.deadline) {
       queue.deadline = now + options.maxDelayMs

@@ -7,8 +7,6 @@ import type { RelayContext } from './relay-context.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-/** Time without data from a relay after which the connection is probed, in ms. */
-const QUIET_MS = 2_000
 /** Time between two looks for new keys, in ms. It must be shorter than a relay's patience with a peer whose key it has dropped. */
 const KEYS_MS = 1_000
 
@@ -31,7 +29,7 @@ export class RelayConnections {
   keep (connection: Connection): void {
     if (this.#used.has(connection)) return
     this.#used.add(connection)
-    this.watch.watch(connection.remotePeer, QUIET_MS)
+    this.watch.watch(connection.remotePeer, 'relay')
     void this.#followKeys(connection)
   }
 

@@ -14,8 +14,6 @@ import type { KeyRing } from '../../crypto/index.js'
 import type { Logger, PeerId, Startable } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-/** Time without data from a bootstrap node after which the connection is probed, in ms. libp2p's own pings come sooner. */
-const BOOTSTRAP_QUIET_MS = 12_000
 /** Maximum number of different warnings. */
 const MAX_WARNINGS = 64
 
@@ -110,7 +108,7 @@ export class RelayService implements Startable {
   addKeys (keys: KeyRing | undefined): void { this.#moreKeys.add(keys) }
 
   /** Replaces the connection to a bootstrap node if it goes silent. */
-  watchBootstrap (peer: PeerId): void { this.#running?.watch.watch(peer, BOOTSTRAP_QUIET_MS) }
+  watchBootstrap (peer: PeerId): void { this.#running?.watch.watch(peer, 'bootstrap') }
 
   readonly #keys = (): NodeKeys => {
     const { joined, clients } = this.init.keys()

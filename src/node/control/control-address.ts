@@ -19,14 +19,14 @@ export interface ControlGreeting {
   readonly addresses: readonly string[]
   /** Namespaces that the node has joined. */
   readonly namespaces: readonly string[]
-  /** Other namespaces that the node has a client for, such as the directory of its pool. Absent in older versions. */
-  readonly used?: readonly string[]
-  /** Ids of the keys that each joined namespace accepts. An open one has none. Absent in older versions. */
-  readonly keyIds?: Readonly<Record<string, readonly string[]>>
-  /** The error of each namespace whose last `join` has failed. Absent in older versions. */
-  readonly failedJoins?: Readonly<Record<string, string>>
-  /** Whether the data directory was renamed. Absent in older versions. */
-  readonly isMoved?: boolean
+  /** Other namespaces that the node has a client for, such as the directory of its pool. */
+  readonly used: readonly string[]
+  /** Ids of the keys that each joined namespace accepts. An open one has none. */
+  readonly keyIds: Readonly<Record<string, readonly string[]>>
+  /** The error of each namespace whose last `join` has failed. */
+  readonly failedJoins: Readonly<Record<string, string>>
+  /** Whether the data directory was renamed. */
+  readonly isMoved: boolean
 }
 
 /** Path of a socket or a named pipe. Dispose it once the socket is not needed any more. */

@@ -1,6 +1,8 @@
 import { InvalidArgumentError, MembershipError } from '../../errors.js'
 import { RefusedOpens } from './refused-opens.js'
 import { shell } from '../../base/shell.js'
+import { checkNoPoolNames } from '../../addons/pool/destruction.js'
+import type { MemberPools } from '../../member/context/node-context.js'
 import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Pool } from '../../addons/pool/pool.js'
@@ -41,7 +43,6 @@ export class KnownPools<P extends KnownPool = KnownPool> {
     }
   }
 
-  /** Returns whether a namespace is the directory of an optional pool that is open or being opened, or one of its namespaces. */
   hasOptional (namespace: string): boolean { return this.#optional.size > 0 && this.#optional.has(this.poolOf(namespace) ?? '') }
 
   /** Returns the pools that are open. */
@@ -65,19 +66,19 @@ export class KnownPools<P extends KnownPool = KnownPool> {
 }
 
 /** The pools that run in this process. */
-export class NodePools extends KnownPools<Pool> {
+export class NodePools extends KnownPools<Pool> implements MemberPools {
+  readonly beforeDestroy = checkNoPoolNames
+
+  has (name: string): boolean { return this.byName.has(name) }
+
+  runs (name: string): boolean { return this.poolOf(name) === name }
+
   /** Returns the peer ids of the nodes of these pools. Undefined if one of them is not open. */
   async peersOf (names: readonly string[], options: AbortOptions): Promise<string[] | undefined> {
     const pools = names.flatMap(name => this.find(name) ?? [])
     return pools.length < names.length ? undefined : (await Promise.all(pools.map(async pool => await pool.peers(options)))).flat()
   }
 
-  /**
-   * Prepares the removal of a member from a group, if that belongs to a pool. Resolves with true if the member has left meanwhile.
-   *
-   * @param isLeaving - the member leaves by its own decision
-   * @throws MembershipError if the pool needs the member
-   */
   async beforeRemoval (namespace: string, peer: string, isLeaving: boolean, options: WhenReadyOptions): Promise<boolean> {
     const owner = isLeaving ? this.find(parentOf(namespace)) : undefined
     if (owner !== undefined) {
@@ -85,6 +86,15 @@ export class NodePools extends KnownPools<Pool> {
         shell`${namespace} belongs to a pool, which chooses its nodes: run "raftmesh leave ${owner.name}" to leave that`)
     }
     return await this.find(namespace)?.departures.beforeRemoval(peer, options) ?? false
+  }
+
+  readonly outstanding: MemberPools['outstanding'] = async (name, { leave, drain }) => {
+    const pool = this.find(name)
+    if (pool === undefined) return undefined
+    const { missing, ...progress } = leave !== undefined
+      ? await pool.departures.step(leave, {})
+      : drain === undefined ? { missing: await pool.whyNotReady({}) } : await pool.departures.progress(drain, {})
+    return { ...progress, missing: missing === undefined ? [] : [missing] }
   }
 }
 

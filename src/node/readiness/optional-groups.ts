@@ -3,6 +3,7 @@ import { nodeRequest } from '../../requests/protocol/requests.js'
 import { faultTolerance } from '../../raft/quorum.js'
 import { peerIdOf } from '../../wire/index.js'
 import { ASK_MS, votersOf } from './voters.js'
+import type { KnownPools } from '../pools/node-pools.js'
 import type { NodeContext } from '../../member/context/node-context.js'
 import type { NamespaceHost } from '../../member/namespace-host.js'
 
@@ -23,7 +24,8 @@ export interface Skipped {
  * A voter whose disk lacks the group counts as down, because no later version brings its copy back.
  */
 export async function findSkipped (
-  { exchange, port, pools }: Pick<NodeContext, 'exchange' | 'port' | 'pools'>, hosts: readonly NamespaceHost[]
+  { exchange, port, pools }: Pick<NodeContext, 'exchange' | 'port'> & { pools: KnownPools },
+  hosts: readonly NamespaceHost[]
 ): Promise<Skipped> {
   const skipped = { groups: new Set<string>(), pools: new Set<string>(), vanishing: new Set<string>() }
   const withGroup = hosts.filter(({ group }) => group !== undefined)

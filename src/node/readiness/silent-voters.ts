@@ -7,6 +7,7 @@ import { availabilityOf } from '../../requests/member/availability.js'
 import { ASK_MS, votersOf, votingPeers } from './voters.js'
 import type { ClusterStats } from '../../api/api.js'
 import type { GroupSafety } from '../../base/group-safety.js'
+import type { KnownPools } from '../pools/node-pools.js'
 import type { NodeContext } from '../../member/context/node-context.js'
 import type { NamespaceHost } from '../../member/namespace-host.js'
 
@@ -23,7 +24,8 @@ export type ProbedSafety = (reported: GroupSafety, group: Pick<ClusterStats, 'na
  * @param suffices - returns whether the responses so far are enough
  */
 export async function probeVoters (
-  { clock, names, pools, port, self }: Pick<NodeContext, 'clock' | 'names' | 'pools' | 'port' | 'self'>, hosts: readonly NamespaceHost[],
+  { clock, names, pools, port, self }: Pick<NodeContext, 'clock' | 'names' | 'port' | 'self'> & { pools: KnownPools },
+  hosts: readonly NamespaceHost[],
   suffices: (probed: ProbedSafety) => boolean
 ): Promise<ProbedSafety> {
   const silent = new Set(hosts.filter(({ namespace }) => !pools.manages(namespace)).flatMap(votersOf))

@@ -1,6 +1,5 @@
 import { quote } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
-import type { StoredSchedule } from './schedule.js'
 
 /** AWS and Quartz number these from 1. Cron numbers them from 0. */
 const DAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
@@ -17,8 +16,7 @@ const ZONE_NAME = /^(UTC|GMT|(Africa|America|Antarctica|Arctic|Asia|Atlantic|Aus
 const ZONE_SHORTHAND = /^((?!GMT)[A-Z]{2,4}T|MSK|(GMT|UTC)[+-]\d.*|[+-]\d\d:?\d\d)$/
 
 /** Returns the error for a schedule that has another meaning in the tool that it seems to come from, or undefined for any other. */
-export function dialectError (schedule: StoredSchedule): InvalidArgumentError | undefined {
-  if (!('cron' in schedule)) return undefined
+export function dialectError (schedule: { cron: string, timeZone: string }): InvalidArgumentError | undefined {
   const reasons = [aboutFields(schedule.cron) ?? aboutDays(schedule.cron), aboutZone(schedule.timeZone)].filter(text => text !== undefined)
   return reasons.length === 0 ? undefined : new InvalidArgumentError(reasons.join('. '))
 }
@@ -45,7 +43,7 @@ export function adviceForZone (expression: string, isZone: (name: string) => boo
   if (named === undefined && !(isLast && (ZONE_NAME.test(last) || ZONE_SHORTHAND.test(last) || isZone(last)))) return undefined
   const [rest, zone] = named === undefined ? [fields.slice(0, -1), last] : [fields.slice(1), named]
   const value = ZONE_SHORTHAND.test(zone) ? 'the IANA name of the zone, such as Europe/Paris' : quote(zone)
-  return `the time zone is no part of it. Write ${quote(rest.join(' '))}, and set timeZone to ${value}`
+  return `the time zone is no part of it. Write ${quote(rest.join(' '))}, and set timeZone (--time-zone) to ${value}`
 }
 
 function aboutFields (expression: string): string | undefined {

@@ -16,7 +16,10 @@ export interface JobRows {
 /** Throws ConflictError if the job would not run a tick of its schedule now. With `whilePaused`, a pause is no obstacle. */
 export function checkExtraRun (name: string, { definition, progress, runs }: JobRows, whilePaused: boolean): void {
   const { paused, overlap } = definition
-  if (paused && !whilePaused) throw new ConflictError(`The job "${name}" is paused: resume it first, or run it once with whilePaused`)
+  if (paused && !whilePaused) {
+    throw new ConflictError(`The job "${name}" is paused: resume it first, or run it once with whilePaused ` +
+      '(--while-paused, or whilePaused=true)')
+  }
   const open = [...runs].filter(([tick, run]) => !isOver(run) && !isHeldBack(definition, progress, tick, run)).map(([, run]) => run)
   if (overlap === 'skip' && open.length > 0) {
     throw new ConflictError(`The job "${name}" has an unfinished run, and its overlap is "skip": try again when that run has ended`)

@@ -1,6 +1,6 @@
 import { isDate } from '../../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
-import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, quote, toBytes } from '../../base/arguments.js'
+import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, quote, toBytes } from '../../base/arguments.js'
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
 import { ticksOfJob } from './next-tick.js'
@@ -19,6 +19,7 @@ export const BEGINNING: JobProgress = { cursor: 0, skipped: 0, restart: 'schedul
 const OPTIONS = [
   'schedule', 'timeZone', 'delivery', 'missed', 'grace', 'overlap', 'retries', 'maxExpiries', 'data', 'history', 'paused', 'timeout'
 ]
+const RETRIES = ['max', 'backoff', 'maxBackoff']
 export const MAX_DATA = 65_536
 const MAX_HISTORY = 1_000
 const MAX_RETRIES = 1_000_000
@@ -31,7 +32,8 @@ export function newDefinition (job: RemovableOptions<NewJob>, now: number, old?:
   checkOptions(job, ['name', ...OPTIONS], 'the options of a job')
   checkName(job.name, 'The name of a job')
   if (job.delivery === undefined) throw new InvalidArgumentError('A job needs a delivery: choose "at-most-once" or "at-least-once"')
-  const options = withoutNulls({ ...job, retries: toRetries(job.retries), ...missedOf(job.missed, job.delivery, old) })
+  checkOptions(job.retries ?? undefined, RETRIES, 'retries')
+  const options = withoutNulls({ ...job, ...missedOf(job.missed, job.delivery, old) })
   return complete(options, toSchedule(job.schedule, job.timeZone ?? undefined, now))
 }
 
@@ -49,27 +51,20 @@ function missedOf (given: Missed | null | undefined, delivery: Delivery, old?: D
 export function changedDefinition (old: Definition, changes: Changes<RemovableOptions<JobOptions>>, now: number): Definition {
   checkOptions(changes, OPTIONS, 'the changes of a job')
   const given = withoutUndefined(changes)
+  checkOptions(given.retries ?? undefined, RETRIES, 'retries')
   if (given.schedule === null) throw new InvalidArgumentError('The schedule of a job cannot be removed: pause or remove the job')
   const { schedule: was } = old
   const schedule = given.schedule ?? plainSchedule(was)
   const keepsZone = 'cron' in was && typeof schedule === 'string' && given.timeZone !== null
   const timeZone = given.timeZone ?? (keepsZone ? was.timeZone : undefined)
   const isSame = given.schedule === undefined && given.timeZone === undefined
-  const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(toRetries(given.retries) ?? {}) }
+  const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(given.retries ?? {}) }
   const delivery = given.delivery ?? old.delivery
   // A job that becomes `at-least-once` must not inherit the default of the other delivery.
   const staysMissed = given.missed === undefined && (delivery === old.delivery || old.missed !== 'skip' || old.skipIsChosen === true)
   const missed = staysMissed ? {} : missedOf(given.missed, delivery, old)
   const options = withoutNulls({ ...old, data: fromBase64(old.data), ...given, schedule, retries, ...missed })
   return complete(options, isSame ? was : toSchedule(schedule, timeZone, now))
-}
-
-/** Reads a number as `max`, and false as no retries. */
-function toRetries<T> (given: T): T | { max: number } | undefined {
-  if (given === false) return { max: 0 }
-  if (typeof given === 'number' && Number.isInteger(given) && given >= 0 && given <= MAX_RETRIES) return { max: given }
-  if (given === undefined || typeof given === 'object' || Object.keys(given).length > 0) return given
-  throw new InvalidArgumentError(`retries must be an object such as { max: 2 }, got ${describe(given)}`)
 }
 
 function withoutUndefined<T extends object> (options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {

@@ -27,7 +27,7 @@ export function fixNextTick (schedule: StoredSchedule, progress: JobProgress, ti
 
 function withFixedTick (schedule: StoredSchedule, { cursor, next, restart, rewind }: JobProgress, own: Ticks): Ticks {
   const zone = zoneOfFixedTimes(schedule)
-  // An older scheduler moves the cursor, and leaves the field as it is.
+  // A tick that was fixed for another cursor may be far ahead, and would hide the ticks before it.
   if (zone === undefined || next?.after !== cursor || restart === 'schedule' || rewind !== undefined) return own
   const { tick, offset } = next
   const twin = tick + offset - offsetAt(zone, tick)

@@ -25,7 +25,7 @@ export interface RunRecord {
   readonly startedAt?: number
   readonly endedAt?: number
   readonly error?: string
-  /** Set for a single time that came due during another run. It is never skipped as late. Older schedulers ignore the field. */
+  /** Set for a single time that came due during another run. It is never skipped as late. */
   readonly queued?: true
 }
 

@@ -237,7 +237,6 @@ export interface CronApi {
    * that have had a run do not. It changes nothing for a job that is not ahead of the leader's clock.
    *
    * @throws NotFoundError if there is no such job
-   * @throws MembershipError while a member is older than the fourth 0.1.0
    */
   rewind: (name: string, options?: AbortOptions) => Promise<Job>
   /**
@@ -247,7 +246,6 @@ export interface CronApi {
    * @throws NotFoundError if there is no such job
    * @throws ConflictError if the job is paused and `whilePaused` is not set, has 100 waiting runs, or has an unfinished run and its
    * `overlap` is `skip`
-   * @throws MembershipError for a paused job with `whilePaused`, while a member is older than 0.4.0
    */
   trigger: (name: string, options?: TriggerOptions) => Promise<Run>
   /** Starts a worker for a job. Resolves when the group knows the worker. The job may be added later. */

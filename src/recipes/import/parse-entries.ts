@@ -1,11 +1,9 @@
-import { isUtf8 } from 'node:buffer'
-import { checkOneOf, checkOptions, describe, quote } from '../../base/arguments.js'
+import { checkOneOf, checkOptions, describe, quote, shorten } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
-import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
+import { decodePieces } from '../../base/text-file.js'
 import { shell } from '../../base/shell.js'
 import { parseNumber } from '../../base/values.js'
-import { DECODE, fieldAdvice, marksEncoded } from './field-advice.js'
 import { checkTtl, doubtAboutTtl } from './import-entries.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { SourceFields } from '../../base/json-source.js'
@@ -53,9 +51,9 @@ const UNSET: Readonly<Record<EntryFormat, ReadonlyMap<string, readonly string[]>
 }
 
 /**
- * Parses lines of JSON, a JSON array, or the output of `GET /v1/kv?values=true`, `etcdctl get -w json` or `consul kv export`, in UTF-8 or
- * UTF-16. Each entry has a `key` and a `value`, or `keyBase64` and `valueBase64` for bytes that are not text. A value that is not a string
- * is stored as its JSON text, digit for digit, without the white space between tokens.
+ * Parses lines of JSON, a JSON array, or the output of `GET /v1/kv?values=true`, `etcdctl get -w json` or `consul kv export`, in UTF-8, or
+ * in UTF-16 with a byte order mark. Each entry has a `key` and a `value`, or `keyBase64` and `valueBase64` for bytes that are not text.
+ * A value that is not a string is stored as its JSON text, digit for digit, without the white space between tokens.
  *
  * It yields entries while it reads. To write nothing from a file that has a mistake, iterate over the whole file once before the import.
  *
@@ -69,7 +67,9 @@ export async function * parseEntries (
   if (format !== undefined) checkOneOf(format, Object.keys(KNOWN), undefined, 'format')
   if (ttlUnit !== undefined) checkOneOf(ttlUnit, ['ms', 's'], undefined, 'ttlUnit')
   if (!Array.isArray(ignoreFields)) throw new InvalidArgumentError(`ignoreFields must be an array of names, got ${describe(ignoreFields)}`)
-  const pieces = textOf(source, new TextFileDecoder(encoding))
+  // Windows-1252 accepts any bytes, so it would silently garble a file in which only one line is damaged.
+  const pieces = decodePieces(source, encoding, '. If the whole file has another encoding and no byte order mark, name the encoding, ' +
+    'such as --encoding windows-1252 or utf-16le (option encoding). If only this line is wrong, correct it')
   try {
     for await (const entry of new EntryParser(new JsonSource(pieces), format, ignoreFields, ttlUnit).entries()) {
       signal?.throwIfAborted()
@@ -80,26 +80,10 @@ export async function * parseEntries (
   }
 }
 
-async function * textOf (source: AsyncIterable<Uint8Array | string>, decoder: TextFileDecoder): AsyncGenerator<string, void> {
-  try {
-    for await (const piece of source) yield typeof piece === 'string' ? piece : decoder.decode(piece, { isLast: false })
-    yield decoder.decode(new Uint8Array(0), { isLast: true })
-  } catch (error) {
-    if (!(error instanceof NotTextError)) throw error
-    // A byte order mark overrides the option.
-    if (decoder.isMarked) throw new InvalidArgumentError(error.message)
-    // Windows-1252 accepts any bytes, so it would silently garble a file in which only one line is damaged.
-    throw new InvalidArgumentError(`${error.message}. If the whole file has another encoding, name that, ` +
-      'such as --encoding windows-1252 (option encoding). If only this line is wrong, correct it')
-  }
-}
-
 /** An object of the file. `isOpen`: the reading stopped within it, after the opening bracket of `kvs` or `rows`. */
 interface ParsedObject { readonly line: number, readonly fields: SourceFields, readonly isOpen: boolean }
 
 class EntryParser {
-  /** Whether all values so far are valid base64. Only `base64` is refused. Not updated if the caller has named a format. */
-  #texts: 'unpadded base64' | 'base64' | 'other' = 'unpadded base64'
   /** The first line of an export whose last line has not come yet. */
   #openExport: number | undefined
 
@@ -130,10 +114,6 @@ class EntryParser {
       throw new InvalidArgumentError(`Line ${lastPage?.line} has only some of the keys ("${next}"): append the following pages, ` +
         'or accept that with --ignore-field next (option ignoreFields)')
     }
-    if (this.#texts === 'base64') {
-      throw new InvalidArgumentError('All values look like base64. If they come from etcd or Consul, ' +
-        'decode them with --format etcd or --format consul. To store them as they are, use --format plain (option format)')
-    }
   }
 
   /** Reads the entries of an array, after its opening bracket. */
@@ -149,7 +129,7 @@ class EntryParser {
   /** Reads the list of a response entry by entry, because all keys are in one line. `names`: the fields that the response may have. */
   async * #response ({ line, fields, isOpen }: ParsedObject, format: EntryFormat, names: readonly string[]): AsyncGenerator<ImportedEntry> {
     const { json } = this
-    const checkFields = (): void => { this.#checkFields(line, fields, format, name => names.includes(name)) }
+    const checkFields = (): void => { this.#checkFields(line, fields, name => names.includes(name)) }
     checkFields()
     if (!isOpen) return
     yield * this.#array(this.format ?? format)
@@ -206,8 +186,6 @@ class EntryParser {
     if (mark !== '"start"' && mark !== '"end"') return
     if (mark === '"start"') this.#checkExportEnded()
     this.#openExport = mark === '"start"' ? line : undefined
-    // An export has plain values, whatever they look like.
-    this.#texts = 'other'
     fields.delete('export')
   }
 
@@ -226,8 +204,7 @@ class EntryParser {
     const value = format === 'plain' ? plainField(object, 'value') : isEmpty ? new Uint8Array(0) : bytesOf(object, 'value')
     if (key === undefined || key.length === 0 || value === undefined) throw incomplete(line, fields)
     const isRow = format === 'plain' && fields.has('modRevision')
-    if (this.format === undefined && this.#texts !== 'other' && !isRow) this.#noteText(value)
-    this.#checkFields(line, fields, format, (name, source) => {
+    this.#checkFields(line, fields, (name, source) => {
       return KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true || (isRow && ROW_FIELDS.includes(name))
     })
     if (isRow && (fields.get('lease') ?? '0') !== '0' && !this.ignored.includes('lease')) {
@@ -238,28 +215,12 @@ class EntryParser {
     return ttl === undefined ? { key, value } : { key, value, ttl }
   }
 
-  /**
-   * Looks for base64, because a filter such as jq drops the fields that identify an export. Short words are valid base64 too. So at least
-   * one value must end with padding, and decode to text.
-   */
-  #noteText (value: string | Uint8Array): void {
-    const bytes = Buffer.from(typeof value === 'string' ? value : '', 'base64')
-    if (bytes.toString('base64') !== value) this.#texts = 'other'
-    else if (value.endsWith('=') && isUtf8(bytes)) this.#texts = 'base64'
-  }
-
-  #checkFields (line: number, fields: SourceFields, format: EntryFormat, isKnown: (name: string, source: string) => boolean): void {
+  #checkFields (line: number, fields: SourceFields, isKnown: (name: string, source: string) => boolean): void {
     for (const [name, source] of fields) {
-      if (isKnown(name, source)) continue
-      if (!this.ignored.includes(name)) {
-        throw new InvalidArgumentError(`Line ${line} has the field ${quote(name)}, which cannot be stored with a key: ` +
-          fieldAdvice(name, source, format === 'plain'))
-      }
-      // A field such as "type" may look harmless in the first entry, and name an encoding only in a later one.
-      if (format === 'plain' && this.format === undefined && fields.has('value') && marksEncoded(name, source)) {
-        throw new InvalidArgumentError(`Line ${line} has the ignored field ${quote(name)}, which seems to say that the entry is encoded: ` +
-          `${DECODE}. To store it as it is, use --format plain (option format)`)
-      }
+      if (isKnown(name, source) || this.ignored.includes(name)) continue
+      throw new InvalidArgumentError(`Line ${line} has the field ${quote(name)}, which cannot be stored with a key. ` +
+        'If it says that a plain entry has base64, rename "value" to "valueBase64" there. If the entries are right without the field, ' +
+        shell`remove it, or leave it out with --ignore-field ${shorten(name, 60)} (option ignoreFields)`)
     }
   }
 }

@@ -19,7 +19,7 @@ export interface QueueFailure {
   readonly attempt: number
   /** The message of the error with its `code`, `errors` and `cause`, cut to 1,024 bytes. */
   readonly message: string
-  /** Time in ms since 1970 at which the attempt failed, by the leader's clock. With members of 0.1.0, it includes the `backoff`. */
+  /** Time in ms since 1970 at which the attempt failed, by the leader's clock. */
   readonly time: number | undefined
   /** Name of the consumer that reported the error, or that held the item when its visibility ended. */
   readonly worker: string | undefined
@@ -28,7 +28,7 @@ export interface QueueFailure {
    * true for the error of a handler whose `signal` was aborted by an outage or a shutdown.
    */
   readonly expired: boolean
-  /** The stack of the error, cut to 2,048 bytes. Only the last failure has it, and only in `get` and in lists. Needs 0.2.0 or later. */
+  /** The stack of the error, cut to 2,048 bytes. Only the last failure has it, and only in `get` and in lists. */
   readonly stack?: string | undefined
 }
 

@@ -41,9 +41,9 @@ export interface QueueEntryDetails extends QueueEntry {
    * item waits only for its key.
    */
   readonly dueIn: number | undefined
-  /** Name of the consumer that holds a taken item: its `worker`, or its peer id. It may be missing with nodes of 0.1.0. */
+  /** Name of the consumer that holds a taken item: its `worker`, or its peer id. */
   readonly holder?: string | undefined
-  /** Time in ms since a taken item was taken, by the time of day of this machine and of the leader. Missing like `holder`. */
+  /** Time in ms since a taken item was taken, by the time of day of this machine and of the leader. */
   readonly age?: number | undefined
   /** The last progress that the holder of a taken item has reported in this attempt. */
   readonly progress?: unknown

@@ -163,7 +163,8 @@ export class Lookup {
   async toChange (given: number, { listed, signal }: ChangeItemOptions): Promise<number> {
     const sequence = checkSequence(given)
     if (checkBoolean(listed, false, 'listed')) return sequence
-    await this.#checkUnambiguous({ sequence, merge: 0 }, 'find it in the lists of the queue, and confirm its sequence with listed', signal)
+    await this.#checkUnambiguous({ sequence, merge: 0 }, 'find it in the lists of the queue, and confirm its sequence with listed ' +
+      '(--listed; over HTTP listed=true, or for POST in the body)', signal)
     return sequence
   }
 

@@ -68,7 +68,7 @@ export function checkDelay (delay: unknown, fallback: number, what: string): num
   return Math.ceil(checkDuration(delay, fallback, what, { min: 0, max: MAX_QUEUE_DELAY }))
 }
 
-/** Checks the option `delay` of a release. Returns undefined for none, because older groups know only that form. */
+/** Checks the option `delay` of a release. Returns undefined for none, which has the shorter command. */
 export const checkReleaseDelay = (delay: unknown): number | undefined => checkDelay(delay, 0, 'delay') || undefined
 
 export const checkToken = (token: number): number => checkInteger(token, 1, Number.MAX_SAFE_INTEGER, 'The token')

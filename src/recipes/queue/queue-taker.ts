@@ -102,7 +102,7 @@ export class Taker {
       const taking = sendTake(this.context, { queue: this.queue, limit, visibility, worker, insists, isLimited })
       try {
         const take = await raceSignal(taking, signal)
-        if (take.isOutdated === true) continue
+        if (take.isOutdated) continue
         return { revision: take.revision, items: take.items.length === 0 ? [] : await this.#hold(take, visibility, signal) }
       } catch (error) {
         if (signal.aborted) this.#abandon(taking, visibility)

@@ -54,9 +54,9 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   /** One long poll at the leader, which tells idle consumers in turn when to take. */
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
   /** Asks the leader how long the ready items of a queue have waited. */
-  readonly waitsOf?: (queue: string, signal: AbortSignal | undefined) => Promise<QueueWaits>
-  /** Has a member count the tickets of a semaphore. An older member refuses with InvalidArgumentError. */
-  readonly countTickets?: (semaphore: string, permits: number, signal: AbortSignal | undefined) => Promise<TicketCount>
+  readonly waitsOf: (queue: string, signal: AbortSignal | undefined) => Promise<QueueWaits>
+  /** Has a member count the tickets of a semaphore. */
+  readonly countTickets: (semaphore: string, permits: number, signal: AbortSignal | undefined) => Promise<TicketCount>
   /** Like `kv.lease`, but the group keeps the lease for `graceMs` beyond its ttl. */
   readonly leaseWithGrace: (options: LeaseOptions, graceMs: number) => Promise<GrantedLease>
   /** Keeps a lease alive that a command has just granted. */

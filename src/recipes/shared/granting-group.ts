@@ -27,8 +27,8 @@ export function hasMoved ({ clusterId }: OfGroup, present: string | undefined): 
   return clusterId !== undefined && present !== undefined && clusterId !== present
 }
 
-/** `claim` is the random name under which the holder has asked for the lease, in hex. Undefined if the group was too old for that. */
-export interface ClaimedLease extends OfGroup { readonly id: number, readonly claim?: string | undefined }
+/** `claim` is the random name under which the holder has asked for the lease, in hex. */
+export interface ClaimedLease extends OfGroup { readonly id: number, readonly claim: string }
 
 /** The options that keep a command from ending the lease of another holder. */
 export interface OwnLease extends OfGroup { readonly claims?: readonly LeaseClaim[] | undefined }
@@ -56,7 +56,7 @@ export async function giveUpInGroup<T> (
   } catch (error) {
     const present = context.clusterId?.()
     const isRefused = error instanceof LeaseNotFoundError || error instanceof LockLostError
-    if (!isRefused || lease.claim === undefined || !hasMoved(lease, present)) throw error
+    if (!isRefused || !hasMoved(lease, present)) throw error
     if (await context.hasClaim?.(lease.id, lease.claim, signal) !== true) throw error
     return await send({ clusterId: present, claims })
   }

@@ -1,13 +1,13 @@
 import type { RecipeContext } from './context.js'
 
-/** How long a handle uses the old commands after its group has refused a new one. */
-export const OLD_WAY_MS = 60_000
+/** How long a handle remembers that its group has refused a request, in ms. */
+export const REFUSAL_MS = 60_000
 
-/** Remembers which handles have a group that lacks a command, so that they do not send it before each call. */
-export class NewerCommand {
-  readonly #refusedUntil = new WeakMap<RecipeContext['kv'], number>()
+/** Remembers the handles whose group has refused one kind of request, so that they do not try it again before each call. */
+export class RecentRefusals {
+  readonly #until = new WeakMap<RecipeContext['kv'], number>()
 
-  isRefused ({ kv, clock }: RecipeContext): boolean { return clock.now() < (this.#refusedUntil.get(kv) ?? -Infinity) }
+  has ({ kv, clock }: RecipeContext): boolean { return clock.now() < (this.#until.get(kv) ?? -Infinity) }
 
-  noteRefusal ({ kv, clock }: RecipeContext): void { this.#refusedUntil.set(kv, clock.now() + OLD_WAY_MS) }
+  add ({ kv, clock }: RecipeContext): void { this.#until.set(kv, clock.now() + REFUSAL_MS) }
 }

@@ -130,7 +130,8 @@ export class Renewals {
       kind: 'blocked',
       source: name,
       message: `${name} has lost its lease, because the event loop was blocked or paused for about ${blockedMs} ms`,
-      error: `its ${option} is ${lease.ttl} ms, and the work may run a second time. Raise ${option}, or do not block the event loop`
+      error: `its ${option} is ${lease.ttl} ms, and the work may run a second time. Raise ${option} (--${option}), ` +
+        'or do not block the event loop'
     })
   }
 

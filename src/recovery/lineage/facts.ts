@@ -110,9 +110,6 @@ export function mergeFactsOf (facts: MergeFacts): MergeFacts {
   }
 }
 
-/** Returns the facts without the fields that 0.3.0 and older refuse. */
-export function withoutAncestors (facts: MergeFacts): MergeFacts { return mergeFactsOf({ ...facts, ancestors: [], awaited: [] }) }
-
 const withRival = (ids: readonly string[] | undefined, id: string): string[] => [...ids ?? [], id].slice(-MAX_RIVALS)
 
 /** Returns the facts with another group among the `conflicts`. Undefined if it is there already. */
@@ -185,9 +182,8 @@ export interface Witness {
   /** Peer ids of the voters. */
   readonly voters: readonly string[]
   readonly facts: GroupFacts
-  /** Absent if the peer has an older version. */
   readonly uptime?: Uptime | undefined
-  /** Whether the peer leads or follows a leader. Absent if it has 0.3.0 or older. */
+  /** Whether the peer leads or follows a leader. */
   readonly hasLeader?: boolean | undefined
   /** Other groups of which the peer has just proven a majority, and which have not retired. */
   readonly majorities?: readonly string[]

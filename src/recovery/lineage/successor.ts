@@ -3,9 +3,6 @@ import { hasGoneOn } from './recovery.js'
 import { nextStep, relationOf } from './relation.js'
 import type { GroupFacts, Witness } from './facts.js'
 
-/** A member of 0.3.0 has a leader if its last span ends at most this long before the client has asked, in ms. */
-const SPAN_SLACK_MS = 1_000
-
 /** The facts by which a client judges another group's claim to replace its own. Cluster ids are in hex. */
 export interface Evidence {
   /** Cluster id of the client's group. */
@@ -14,8 +11,6 @@ export interface Evidence {
   readonly members: readonly string[]
   /** The responses of trusted peers, in any group. At most one for each peer. */
   readonly witnesses: readonly Witness[]
-  /** When the client began to ask, on its monotonic clock. */
-  readonly askedAt: number
   /** The results of {@link declinedGroups} in earlier checks. The members that have said so may be paused or cut off now. */
   readonly declined?: ReadonlySet<string>
 }
@@ -30,7 +25,7 @@ export interface Successor {
 export const claimsGroup = (other: GroupFacts, own: string): boolean => nextStep(knownById(own), other) === 'move'
 
 /** Returns the group that a client follows, or undefined if it stays with its own. */
-export function successorOf ({ own, members, witnesses, askedAt, declined }: Evidence): Successor | undefined {
+export function successorOf ({ own, members, witnesses, declined }: Evidence): Successor | undefined {
   const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
   const claimants = witnesses.filter(({ facts }) => claimsGroup(facts, own))
   const retired = fellows.find(({ facts, settled }) => settled && facts.retired !== undefined)?.facts.retired
@@ -39,7 +34,7 @@ export function successorOf ({ own, members, witnesses, askedAt, declined }: Evi
       claimants.find(({ facts }) => facts.absorbed.includes(retired))
     return winner === undefined ? undefined : { clusterId: winner.facts.clusterId, isCertain: true }
   }
-  if (works(own, witnesses, askedAt)) return undefined
+  if (works(own, witnesses)) return undefined
 
   // Several groups can have the claim, because any copy can be recovered. The one that most peers are in comes first.
   const groups = byGroup(claimants).sort((a, b) => b.peers.length - a.peers.length)
@@ -60,15 +55,15 @@ export function successorOf ({ own, members, witnesses, askedAt, declined }: Evi
  * members that are gone for good from members that are cut off and go on. So only an operator can end this state.
  */
 export function refusedSuccessor (evidence: Evidence): string | undefined {
-  const { own, witnesses, askedAt } = evidence
+  const { own, witnesses } = evidence
   const hasRetired = witnesses.some(({ facts }) => facts.clusterId === own && facts.retired !== undefined)
-  if (hasRetired || works(own, witnesses, askedAt) || successorOf(evidence) !== undefined) return undefined
+  if (hasRetired || works(own, witnesses) || successorOf(evidence) !== undefined) return undefined
   return witnesses.find(({ facts }) => claimsGroup(facts, own))?.facts.clusterId
 }
 
-function works (own: string, witnesses: readonly Witness[], askedAt: number): boolean {
+function works (own: string, witnesses: readonly Witness[]): boolean {
   const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
-  return fellows.some(fellow => hasLeader(fellow, askedAt)) || prove(own, fellows) !== undefined ||
+  return fellows.some(fellow => fellow.hasLeader === true) || prove(own, fellows) !== undefined ||
     witnesses.some(({ facts, majorities }) => claimsGroup(facts, own) && majorities?.includes(own))
 }
 
@@ -84,8 +79,4 @@ export function declinedGroups (own: string, witnesses: readonly Witness[]): str
 function byGroup (witnesses: readonly Witness[]): Array<{ clusterId: string, peers: Witness[] }> {
   const ids = [...new Set(witnesses.map(({ facts }) => facts.clusterId))]
   return ids.map(clusterId => ({ clusterId, peers: witnesses.filter(({ facts }) => facts.clusterId === clusterId) }))
-}
-
-function hasLeader ({ hasLeader, uptime }: Witness, askedAt: number): boolean {
-  return hasLeader ?? (uptime?.spans.at(-1)?.to ?? -Infinity) >= askedAt - SPAN_SLACK_MS
 }

@@ -80,7 +80,7 @@ export class GroupUptime {
     this.#wroteAt = Math.max(this.#wroteAt, other.wroteAt ?? -Infinity)
   }
 
-  /** Adds the record in the response of another member. `askedAt`: the time of the request. Members of older versions send none. */
+  /** Adds the record in the response of another member. `askedAt`: the time of the request. */
   addResponse (bytes: Uint8Array | undefined, askedAt: number): void {
     const now = this.node.clock.now()
     if (now - askedAt > MAX_ROUND_TRIP_MS) return

@@ -22,16 +22,7 @@ import type { Timeline } from '../../kv/rules/queue-timeline.js'
 
 /** A page of the other group's rows, and what is needed to import it. */
 export interface ImportPart {
-  /**
-   * Command set of the importing group. Rows that need a later set go to quarantine:
-   *
-   * - Set 4: rows with a ttl, delayed items and the limits of queues.
-   * - Set 7: `keep`, and items with a key. Before that set, pending ids are lost.
-   * - Set 12: `maxExpiries` and `keepDead`.
-   * - Set 15: rows with a ttl that must be appended anew.
-   *
-   * From set 6 on, the ids of finished items are imported after the last row.
-   */
+  /** Command set of the importing group. Before set 15, rows with a ttl that must be appended anew go to quarantine. */
   readonly commandSet: number
   /** Cluster id of the other group, hex. */
   readonly source: string
@@ -135,7 +126,7 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
   then.push(...await liftedRetentions(part, own, compare))
   for (const row of rows) {
     const ttl = part.ttls?.get(row)
-    const kind: Kind = ttl !== undefined && !hasSet(part, NEEDED_SETS.kvCommands) ? { type: 'quarantine' } : kindOf(row, part)
+    const kind = kindOf(row, part)
     if (kind.type === 'push') pushes.push(kind.push)
     else if (kind.type === 'operation') then.push(await withFreePendingId(kind.op, own, compare))
     else if (kind.type === 'event') then.push(...appended(kind, row))
@@ -170,7 +161,7 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
     }
   }
   const last = rows.at(-1)?.key ?? progress?.value.subarray(1) ?? new Uint8Array(0)
-  then.push(!more && hasSet(part, NEEDED_SETS.importedIds) ? putProgress(key, IDS, QUEUE_ROWS) : putProgress(key, more ? MORE : DONE, last))
+  then.push(more ? putProgress(key, MORE, last) : putProgress(key, IDS, QUEUE_ROWS))
   return { type: 'import', pushes, txn: { type: 'txn', compare, then, else: [] } }
 }
 
@@ -285,26 +276,22 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
 /** `table` is the letter of the row: see queue-rows.ts. */
 function queueKind (row: KvRow, queue: string, table: string, part: ImportPart): Kind {
   const { fullQueues, timings } = part
-  const [hasClock, keepsTies] = [hasSet(part, NEEDED_SETS.kvCommands), hasSet(part, NEEDED_SETS.keyedJobs)]
-  if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
-  if (table === 'b') return { type: hasSet(part, NEEDED_SETS.deadRules) ? 'row' : 'quarantine' }
-  if (table === 'k') return { type: !isKeeping(row) ? 'ended' : keepsTies ? 'keep' : 'quarantine' }
+  if (table === 's' || table === 'l' || table === 'b') return { type: 'row' }
+  if (table === 'k') return { type: isKeeping(row) ? 'keep' : 'ended' }
   // The sequence of a finished item means another item in this group.
   if (table === 'f') return { type: 'quarantine' }
   if (table === 'j' || table === 'v') return { type: hasErrors(decodeTimeline(row.value) ?? NO_TIMELINE) ? 'quarantine' : 'ended' }
-  if (table === 'd' || table === 'l' || (table === 'm' && decodeNotes(row.value).failures.length > 0)) return { type: 'quarantine' }
+  if (table === 'd' || (table === 'm' && decodeNotes(row.value).failures.length > 0)) return { type: 'quarantine' }
   if (table !== 'r' && table !== 't' && table !== 'w') return { type: 'ended' }
-  if (fullQueues.has(queue) || (table === 'w' && !hasClock)) return { type: 'quarantine' }
+  if (fullQueues.has(queue)) return { type: 'quarantine' }
   const { id, value } = decodeItem(row.value)
   const item = { queue, value, ...(id === undefined ? {} : { id }) }
   const timing = timings?.get(row) ?? { priority: 0, delay: 0 }
   const ties = part.ties?.get(row) ?? {}
   // Operations run before plain pushes. So all items of a page with ties are operations, and keep their order.
-  if (keepsTies && (part.ties?.size ?? 0) > 0) return { type: 'operation', op: { type: 'push', ...item, ...timing, ...ties } }
-  if (ties.key !== undefined) return { type: 'quarantine' }
-  const isPlain = timing.priority + timing.delay === 0 && timing.at === undefined
-  if (hasClock && !isPlain) return { type: 'operation', op: { type: 'push', ...item, ...timing } }
-  return { type: 'push', push: { type: 'queue-push', ...item } }
+  const isPlain = (part.ties?.size ?? 0) === 0 && timing.priority + timing.delay === 0 && timing.at === undefined
+  if (isPlain) return { type: 'push', push: { type: 'queue-push', ...item } }
+  return { type: 'operation', op: { type: 'push', ...item, ...timing, ...ties } }
 }
 
 const quarantined = (source: string, { key, value }: Pick<KvRow, 'key' | 'value'>): TxnOp =>

@@ -1,7 +1,6 @@
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { equalBytes } from '../../base/bytes.js'
-import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
-import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
+import { decodeKvResult, encodeKvCommand } from '../../kv/index.js'
 import { hasUniqueVersions } from '../../kv/rules/key-floors.js'
 import { isConflict, planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { twinsIn } from './other-appends.js'
@@ -14,13 +13,11 @@ import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../kv/commands/kv-types.js'
 
 export interface ImporterPorts {
-  /** Command set of this group. From set 4 on, `propose` must stamp the commands. */
+  /** Command set of this group. */
   readonly commandSet: number
   /** Cluster id of the other group, hex. */
   readonly source: string
   readonly read: ReadRows
-  /** Returns the time of day, by which dates become delays. Only set if this group's command set has no dates. */
-  readonly wall?: (() => number) | undefined
   /** Reads a row of this group as this leader has applied it. */
   readonly own: (key: Uint8Array) => Promise<KvRow | undefined>
   /** Appends commands to this group's log. Resolves with their results once they are applied. Rejects if this member no longer leads. */
@@ -45,7 +42,7 @@ export async function findConflict ({ read, own }: Pick<ImporterPorts, 'own' | '
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
-  const { source, read, own, propose, commandSet, wall } = ports
+  const { source, read, own, propose, commandSet } = ports
   const now = await readOtherClock(read)
   const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
   const fullQueues = new Set<string>()
@@ -63,7 +60,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const rows = page.rows.slice(0, maxRows)
     const more = page.more || rows.length < page.rows.length
     // The counters of a queue come before its items, so the items get sequences that the other group has never used.
-    const sequences = hasSet(ports, NEEDED_SETS.keyedJobs) ? usedSequences(rows) : []
+    const sequences = usedSequences(rows)
     if (sequences.length > 0) {
       const result = await run(propose, planSequences(source, progress, sequences))
       if (!result.ok) throw refused(source, result.reason)
@@ -75,7 +72,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const ties = await readItemTies(read, rows)
     const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, commandSet, areTwins }
     const command = await planImport(part, own, onSplit)
-    const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
+    const result = await run(propose, command)
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
     // The refusal names no queue. So the page shrinks until it has only the item that finds no room.
     const pushes = [...command.pushes, ...command.txn.then.filter(op => op.type === 'push')]
@@ -110,11 +107,9 @@ async function rewriteAmbiguous ({ own, propose }: ImporterPorts, rows: readonly
  * Raises the revision of this group above the last one of the other group, so that no fencing token is used twice. It also compacts history
  * up to there. A watch of the other group then gets a CompactedError and reads the state again, because its revision means nothing in this
  * group.
- *
- * @param remembers - whether this group's command set can store `above`, which tells the lease ids that both groups may have used
  */
-export async function raiseRevision ({ propose }: Pick<ImporterPorts, 'propose'>, above: number, remembers = true): Promise<void> {
-  await run(propose, { type: 'raise', revision: above + 1, ...remembers ? { absorbed: true } : {} })
+export async function raiseRevision ({ propose }: Pick<ImporterPorts, 'propose'>, above: number): Promise<void> {
+  await run(propose, { type: 'raise', revision: above + 1, absorbed: true })
 }
 
 /** Gives this group the limits of the other one. */

@@ -4,9 +4,7 @@ import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { equalBytes, hex } from '../../base/bytes.js'
 import { nextMergeFacts, nextStep, relationOf, settlesConflicts } from '../lineage/relation.js'
-import {
-  afterConflict, afterDecline, afterRetire, ancestorsOf, factsAfterImport, noMerge, WILLINGNESS, withoutAncestors
-} from '../lineage/facts.js'
+import { afterConflict, afterDecline, afterRetire, ancestorsOf, factsAfterImport, noMerge, WILLINGNESS } from '../lineage/facts.js'
 import { emptyRecord, isRemoved } from '../../formation/index.js'
 import { respondToClaim } from '../lineage/claims.js'
 import { adoptQuota, findConflict, importState, jumpVersions, raiseRevision } from './importer.js'
@@ -71,9 +69,9 @@ export interface MergerInit extends Omit<ClaimWitnessesInit, 'self'>, Pick<Membe
 }
 
 /**
- * Makes one group of two that have the same name, by the rules in src/lineage/. Every member looks at the other groups while any are in
- * sight. The leader commits what its group does next, and whether it waits. Each member moves by itself once the other group has the
- * state of its group.
+ * Makes one group of two that have the same name, by the rules in src/recovery/lineage/. Every member looks at the other groups while
+ * any are in sight. The leader commits what its group does next, and whether it waits. Each member moves by itself once the other group
+ * has the state of its group.
  *
  * Nothing is stored here, and no peer can ask for anything: a member acts on what a majority of the other group's voters has committed.
  */
@@ -316,8 +314,7 @@ export class Merger {
     await this.init.editPolicy(group, configuration => {
       const merge = change(this.#factsOf(group, configuration))
       const policy = readers.reduce((policy, peer) => setRole(policy, peer, new Uint8Array(0), 'read'), policyOf(configuration))
-      if (merge === undefined) return undefined
-      return encodePolicy({ ...policy, merge: commandSetOf(configuration) >= NEEDED_SETS.ancestors ? merge : withoutAncestors(merge) })
+      return merge === undefined ? undefined : encodePolicy({ ...policy, merge })
     })
   }
 
@@ -337,25 +334,23 @@ export class Merger {
 
   async #import (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
     const propose: ImporterPorts['propose'] = async commands => await group.propose(commands.map(this.init.stamp), { signal })
-    const has = (needed: number): boolean => commandSetOf(group.status().configuration) >= needed
     const last = await this.#reader.lastRevision(other, signal)
     // A group without a write has shown no versions.
-    if (has(NEEDED_SETS.keyFloors) && last > 0) {
+    if (commandSetOf(group.status().configuration) >= NEEDED_SETS.keyFloors && last > 0) {
       const now = this.init.clock.wall()
       await jumpVersions({ propose }, startAbove(last, now, POSITIONS, now))
     }
     await importState({
       commandSet: commandSetOf(group.status().configuration),
-      wall: has(NEEDED_SETS.dates) ? undefined : () => this.init.clock.wall(),
       source: other.facts.clusterId,
       propose,
       ...this.#rowsOf(other, signal)
     }, this.init.options.onSplit ?? 'keep-both')
-    if (has(NEEDED_SETS.quotas) && !this.init.hasQuota()) {
+    if (!this.init.hasQuota()) {
       const limits = await this.#reader.quota(other, signal)
       if (limits !== undefined && !this.init.hasQuota()) await adoptQuota({ propose }, limits)
     }
-    await raiseRevision({ propose }, await this.#reader.lastRevision(other, signal), has(NEEDED_SETS.absorbedRevisions))
+    await raiseRevision({ propose }, await this.#reader.lastRevision(other, signal))
   }
 
   #report (step: Step, clusterId: string, detail = STEP_TEXTS[step]): void {

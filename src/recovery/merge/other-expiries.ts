@@ -1,7 +1,7 @@
 import { byteString, equalBytes } from '../../base/bytes.js'
 import { decodeClock, NOW_KEY } from '../../kv/rules/clock.js'
 import { decodeExpiry, EXPIRY_ROWS, expiryKey, ttlAt } from '../../kv/rules/expiry.js'
-import type { KvRow } from '../../machine/index.js'
+import type { KvRow } from '../../kv/index.js'
 
 /** Reads the rows behind a key from the other group's final state. */
 export type ReadRows = (after: Uint8Array | undefined) => Promise<{ readonly rows: readonly KvRow[], readonly more: boolean }>

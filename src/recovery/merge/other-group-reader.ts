@@ -1,6 +1,6 @@
 import { fromString } from 'uint8arrays/from-string'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { UnavailableError } from '../../errors.js'
 import { queryCodecs } from '../../requests/protocol/query-codec.js'
 import type { Query } from '../../requests/protocol/queries.js'
 import type { ClaimWitnesses } from '../../requests/protocol/witnesses.js'
@@ -35,13 +35,7 @@ export class OtherGroupReader {
   async quota (group: Proven, signal: AbortSignal): Promise<QuotaLimits | undefined> {
     const query: Query<'quota'> = { type: 'quota', ...STALE }
     const { status } = await this.#fromVoter(group, signal, async (id, send) => {
-      try {
-        return queryCodecs.quota.decodeResponse(await send(queryCodecs.quota.encodeRequest(query)), id, query)
-      } catch (error) {
-        // The voter does not know this request, so its group cannot have a quota.
-        if (error instanceof InvalidArgumentError) return { status: undefined, index: Infinity }
-        throw error
-      }
+      return queryCodecs.quota.decodeResponse(await send(queryCodecs.quota.encodeRequest(query)), id, query)
     })
     return status?.usage === undefined ? undefined : status.limits
   }

@@ -1,5 +1,5 @@
 import { hex } from '../../base/bytes.js'
-import { KvMachine } from '../../machine/index.js'
+import { KvMachine } from '../../kv/index.js'
 import { decodeKvSnapshot } from '../../kv/store/kv-snapshot.js'
 import { peerOf } from '../../wire/index.js'
 import { readStates, waitingOf } from './migration/states.js'

@@ -6,14 +6,14 @@ import { resolveKeyRing } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { foundFromBackup } from '../restore/from-backup.js'
 import { newIdentity } from '../restore/restored-group.js'
-import { openGroupStorage, openNodeStore, RoomGuard } from '../../storage/index.js'
+import { diskSize, openGroupStorage, openNodeStore, RoomGuard } from '../../storage/index.js'
 import { identityOf } from './node-identity.js'
-import { roomOf } from '../../offline/room.js'
 import { checkProtections } from '../../api/protections.js'
 import { isWeak, weakKeyError } from '../../crypto/key-ring.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
 import type { JoinOptions } from '../../api/api.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { DiskRoom, NodeStore } from '../../storage/index.js'
 
 export interface RestoreOptions extends AbortOptions {
   /** Data directory of the node that gets the data. It may be new. The node must be stopped. */
@@ -59,4 +59,21 @@ export async function restoreGroup (source: AsyncIterable<Uint8Array>, options: 
   } finally {
     await storage.close()
   }
+}
+
+/** Returns the room for the store of a node that is not running. Such a node keeps no reserve. */
+async function roomOf ({ dataDir, store }: NodeStore): Promise<DiskRoom> {
+  let bytes = Infinity
+  const measure = async (): Promise<void> => {
+    // As on a running node, a disk that cannot be measured counts as having room.
+    bytes = await diskSize(dataDir).then(size => size?.freeBytes ?? Infinity, () => Infinity)
+  }
+  const reclaim = async (): Promise<void> => {
+    const { signal } = new AbortController()
+    await store.releaseFiles({ slackBytes: 0, signal })
+    const ranges = await store.findGarbage({ thorough: false, random: Math.random, signal })
+    for (const range of ranges) await store.compactGarbage(range, { signal })
+  }
+  await measure()
+  return { bytes: () => bytes, measure, reclaim, headroomCheck: () => () => true }
 }

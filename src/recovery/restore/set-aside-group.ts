@@ -1,11 +1,11 @@
 import { appliedCommandSet } from '../../engine/index.js'
 import { NotFoundError } from '../../errors.js'
-import { KvMachine } from '../../machine/index.js'
+import { KvMachine } from '../../kv/index.js'
 import { CopyOnWriteStore, openEndedStorage, Slots } from '../../storage/index.js'
 import { readStoredGroup, storedPages } from './stored-group.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { KvMachineOptions } from '../../machine/index.js'
+import type { KvMachineOptions } from '../../kv/index.js'
 import type { InitialState, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, OldSlot, OrderedStore, SetAside } from '../../storage/index.js'
 

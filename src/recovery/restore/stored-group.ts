@@ -1,7 +1,7 @@
 import { EncryptionKeyError, NotFoundError } from '../../errors.js'
 import { decodePolicy } from '../../access/policy.js'
 import { decodeBundle, isBundle } from '../../kv/commands/bundle.js'
-import { KvMachine } from '../../machine/index.js'
+import { KvMachine } from '../../kv/index.js'
 import { decodeKvCommand } from '../../kv/definitions/kv-command.js'
 import { isKvSnapshot } from '../../backup/backup.js'
 import { openGroupStorage } from '../../storage/index.js'
@@ -9,6 +9,7 @@ import { storedNamespaces } from './stored-groups.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Entry, InitialState } from '../../raft/types.js'
 import type { GroupStorage, NodeStore, OrderedStore } from '../../storage/index.js'
+import type { JournaledStore } from '../../storage/node/journaled-store.js'
 
 const PAGE_BYTES = 4 * 1024 * 1024
 
@@ -44,7 +45,7 @@ export async function readStoredGroup (storage: GroupStorage): Promise<StoredGro
 }
 
 /** Opens the storage of a namespace as it was stored. Opening plain data with a key would begin to encrypt it. */
-export async function openAsStored (store: NodeStore['store'], namespace: string, keys: KeyRing | undefined): Promise<GroupStorage> {
+export async function openAsStored (store: JournaledStore, namespace: string, keys: KeyRing | undefined): Promise<GroupStorage> {
   try {
     return await openGroupStorage(store, namespace)
   } catch (error) {

@@ -83,11 +83,11 @@ export class ClaimCheck {
 
   async #check (group: Group): Promise<void> {
     const { clock, routing, signal } = this.init
-    const [own, askedAt] = [group.hexId, clock.now()]
+    const own = group.hexId
     const heard = new Map<string, Witness>()
     const asking = new Map<string, Promise<void>>()
     if (own === undefined) return
-    const evidence = (): Evidence => ({ own, members: group.members, witnesses: [...heard.values()], askedAt, declined: this.#declined })
+    const evidence = (): Evidence => ({ own, members: group.members, witnesses: [...heard.values()], declined: this.#declined })
     for (let round = 1; ; round++) {
       const endsAt = clock.now() + ROUND_MS
       for (const peer of this.#peers(group, own, [...heard.values()])) {

@@ -6,16 +6,15 @@ import { blamesPeer, meaningOf, RANK } from '../../base/failures.js'
 import { mayMove, peerTimeout } from '../protocol/requests.js'
 import { checkSameGroup, PeerLeftError } from '../protocol/retry.js'
 import { hasHint, neverFree, RequestLostError, UnreachableError } from '../../wire/index.js'
-import { LeftCopies } from '../../client/left-copies.js'
 import { followSuccessor } from './successor.js'
 import { parseView } from '../protocol/list-view.js'
+import type { PeerId } from '@libp2p/interface'
 import type { CommittedIndex } from './committed-index.js'
 import type { PeerSearch } from './peer-search.js'
 import type { Action, ClientRequestOptions, Read, RequestParts } from './request-types.js'
 import type { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
 import type { SendOptions } from '../protocol/requests.js'
 import type { Propose, RequestBody, Response, WriteId } from '../../wire/index.js'
-import type { PeerId } from '@libp2p/interface'
 
 /** Longest pause of a refused long poll for each one that pauses, in ms. */
 const REFUSED_POLL_MS = 10
@@ -29,6 +28,26 @@ export interface Sending<T> {
   /** The log index in the response to a write, or 0. */
   index: number
   left?: LeftCopies
+}
+
+/**
+ * The copies of one request at the peers that it has left. They may still bring the response, so a peer that was only blocked for a while
+ * does not begin anew, and gets no second copy.
+ */
+class LeftCopies {
+  readonly #responses = new Map<string, Promise<Response>>()
+
+  add (peer: PeerId, response: Promise<Response>): void {
+    this.#responses.set(peer.toString(), response)
+    response.catch(() => { this.#responses.delete(peer.toString()) })
+  }
+
+  at (peer: PeerId): Promise<Response> | undefined { return this.#responses.get(peer.toString()) }
+
+  /** Settles like `latest`, unless an earlier copy succeeds first. */
+  race (latest: Promise<Response>): Promise<Response> {
+    return Promise.race([latest, Promise.any(this.#responses.values()).catch(async () => await latest)])
+  }
 }
 
 /** Makes the single attempts of a client's requests. The routing learns from each response, or from its absence, which peer to use next. */

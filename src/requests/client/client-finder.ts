@@ -255,7 +255,7 @@ export class ClientFinder implements PeerFinder {
     }, again)
   }
 
-  /** Asks a peer that does not host the namespace which nodes do. Older nodes refuse the request. */
+  /** Asks a peer that does not host the namespace which nodes do. */
   #askForHosts (via: PeerId): void {
     if (this.#hasPeer) return
     const { port, addresses } = this.node

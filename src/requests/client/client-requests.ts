@@ -1,13 +1,11 @@
 import { setMaxListeners } from 'node:events'
 import { fromString } from 'uint8arrays/from-string'
-import { ForeignClusterError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
+import { ForeignClusterError, NotLeaderError, RaftMeshError, UnknownNamespaceError } from '../../errors.js'
 import { blamesPeer, meaningOf, reasonOf } from '../../base/failures.js'
 import { HandleClosedError, NODE_HAS_STOPPED, NoPeerError } from '../../base/request-errors.js'
 import { peerOfAddress } from '../../mesh/peers/addresses.js'
 import { deletedError } from '../protocol/deletion.js'
 import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
-import { requireField } from '../protocol/requests.js'
 import { retryRequest } from '../protocol/retry.js'
 import { ClientAttempts } from './client-attempts.js'
 import { ClientGroup, trustedPeers } from './client-group.js'
@@ -23,8 +21,6 @@ import type { Action, ClientRequestOptions, Read, RequestParts } from './request
 import type { Attempt } from '../protocol/retry.js'
 import type { PeerId } from '@libp2p/interface'
 
-const STATE: Action = { stats: {} }
-
 /** Repeats the attempts of a client's requests until a peer has served them. */
 export class ClientRequests {
   readonly routing: ClientRouting
@@ -35,11 +31,8 @@ export class ClientRequests {
   readonly #sender: WriteSender
   readonly #closing = new AbortController()
   readonly #outage: OutageWatch | undefined
-  #mustCheckMembers: boolean
 
-  /** `onShortcut` is called when the client turns from a member that forwards its requests to the leader. */
-  constructor (private readonly init: ClientInit, onShortcut?: () => void) {
-    this.#mustCheckMembers = init.options.accessToken !== undefined
+  constructor (private readonly init: ClientInit) {
     const { namespace, port, clock, random, options, trusts = trustedPeers(options) } = init
     const clusterId = init.clusterId ?? (options.clusterId === undefined ? undefined : fromString(options.clusterId, 'base16'))
     const { signal } = this
@@ -56,7 +49,7 @@ export class ClientRequests {
     })
     const parts: RequestParts = { init, routing, group, outage, signal, checkOpen: () => { this.#checkOpen() } }
     this.#sender = new WriteSender(init)
-    this.#search = new PeerSearch(parts, onShortcut)
+    this.#search = new PeerSearch(parts)
     this.#attempts = new ClientAttempts(parts, this.#search, committed, this.#sender)
     this.#forming = new FormingWait(parts, this.#search, this.#attempts)
   }
@@ -86,11 +79,7 @@ export class ClientRequests {
     const { signal, write = false, waitMs = 0, at } = options
     const { formingNotice, options: { requestMs } } = this.init
     signal?.throwIfAborted()
-    if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
-      await this.#forming.whenFormed(formingNotice, options, meet => this.#retry(what, meet, requestMs, options))
-    }
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
-    if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
     // A client that is tied to one member needs no ids, because that member repeats its writes.
     const repeats = action.propose !== undefined && at === undefined && this.init.port.watch !== undefined && this.init.followsNode !== true
     const copies = repeats ? new RepeatedWrite(this.#sender, `${what} in ${this.init.namespace}`) : undefined
@@ -104,7 +93,14 @@ export class ClientRequests {
         throw copies === undefined ? failure : copies.failed(failure)
       })
     }
-    const retried = this.#retry(what, attempt, timeoutMs, options)
+    let formed: Promise<void> | undefined
+    if (this.#group.id === undefined && formingNotice !== undefined && options.timeoutMs === undefined) {
+      // Each request waits by itself, and a later one may be the first to find the group.
+      copies?.holdLater()
+      formed = this.#forming.whenFormed(formingNotice, options, meet => this.#retry(what, meet, requestMs, options))
+    }
+    const send = (): Promise<T> => this.#retry(what, attempt, timeoutMs, options)
+    const retried = formed?.then(send) ?? send()
     return await (copies?.outcome(retried, () => sending.index) ?? retried)
   }
 
@@ -126,15 +122,6 @@ export class ClientRequests {
     return meaningOf(error).isUnserved && !mayBeDone ? foreign ?? error : error
   }
 
-  /** An older member would ignore the access token, and carry out requests with the rights of this node. */
-  async #checkMembersKnowTokens (what: string, options: ClientRequestOptions): Promise<void> {
-    const { json } = await this.request(what, STATE, (response, peer) => requireField(response.stats, 'its state', peer), options)
-    if (commandSetOf(JSON.parse(json) as { commandSet?: number }) < NEEDED_SETS.shownTokens) {
-      throw new UnavailableError(`Some members of ${this.init.namespace} are too old for the option accessToken: upgrade them`)
-    }
-    this.#mustCheckMembers = false
-  }
-
   #retry<T> (what: string, attempt: Attempt<T>, timeoutMs: number, options: ClientRequestOptions): Promise<T> {
     const { signal, write = false, at, failsIfBusy } = options
     const { clock, random, namespace } = this.init
@@ -151,6 +138,6 @@ export class ClientRequests {
   #closed (): HandleClosedError {
     const closed = `The client of ${this.init.namespace} is closed`
     if (this.init.isNodeStopping?.() === true) return new HandleClosedError(`${closed}, because ${NODE_HAS_STOPPED}`)
-    return new HandleClosedError(`${closed}: create another one with the node's client()`)
+    return new HandleClosedError(`${closed}: try again with a new client of the node`)
   }
 }

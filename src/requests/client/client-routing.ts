@@ -1,6 +1,7 @@
 import { reasonOf } from '../../base/failures.js'
 import { whenAborted } from '../../base/async/signals.js'
 import { backoffMs } from '../../base/async/backoff.js'
+import { listFirst } from '../../base/list-first.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { ForeignClusterError } from '../../errors.js'
 import type { PeerId } from '@libp2p/interface'
@@ -253,12 +254,11 @@ export class ClientRouting {
   /** Describes the peers that failed last, for the error of a request that no peer could serve. That error names `stated`. */
   report (stated?: Error): string {
     const failed = [...this.#records.values()].filter(({ problem }) => problem !== undefined)
-    const more = failed.length - MAX_REPORTED
     const lines = failed.slice(0, MAX_REPORTED).map(({ key, problem: { message, reason } = { message: '', reason: '' } }) => {
       const isSame = (failed.length === 1 || message.length > LONG_MESSAGE) && stated !== undefined && reason === reasonOf(stated)
       return `peer ${key}: ${isSame ? 'the same' : message}`
     })
-    return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
+    return listFirst(lines, MAX_REPORTED, '; ', failed.length)
   }
 
   /** The response of the peer to a renewal is overdue. Call the returned function when that request has ended. */

@@ -1,7 +1,6 @@
 import { peerIdFromString } from '@libp2p/peer-id'
-import { isBytes } from '../../base/realms.js'
 import { forCaller, traceCalls, traceStream } from '../../base/caller-stack.js'
-import { InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { factsOf, InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { hex } from '../../base/bytes.js'
 import { backupStream, decodeSnapshotFacts } from '../../backup/backup.js'
@@ -10,16 +9,14 @@ import { ClientRequests } from './client-requests.js'
 import { LongPolls } from '../handle/long-polls.js'
 import { clientPollMs } from '../handle/waits.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
-import { GatheredWrites } from '../handle/gathered-writes.js'
+import { applyAsClient, GatheredWrites } from '../handle/gathered-writes.js'
 import { claimsField } from '../../base/lease-claim.js'
-import { commandSetOf } from '../../base/command-set.js'
 import { AdminHandle } from '../handle/admin-handle.js'
 import { PIPE_END } from '../handle/pipe-end.js'
 import { checkLeave, encodeChanges, memberChanges, requestVote } from '../protocol/member-changes.js'
 import { checkVerify, verificationOf } from '../protocol/verification.js'
-import { missingIn } from '../../protocol/not-ready.js'
 import { checkPeer, checkPeerOrAddress, GROUP_READINESS } from '../../api/options.js'
-import { checkReady, WITHOUT_SPLIT } from '../../api/ready-options.js'
+import { checkReady, WHOLE_TIMEOUT, WITHOUT_SPLIT } from '../../api/ready-options.js'
 import { printableName } from '../../api/node-name.js'
 import { readRecord } from '../../mesh/peers/peer-record.js'
 import { decodePolicy } from '../../access/policy.js'
@@ -27,7 +24,7 @@ import { viewPolicy } from '../../access/policy-edits.js'
 import { untilDeleted } from '../protocol/deletion.js'
 import { readResult } from '../protocol/kv-results.js'
 import { parseView } from '../protocol/list-view.js'
-import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
+import { explainError, explainRefused } from '../protocol/outdated.js'
 import { PendingWrite } from '../protocol/pending-write.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
@@ -37,16 +34,17 @@ import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { copyResponseBytes, freeWhenWritten } from '../../wire/index.js'
 import { reasonOf } from '../../base/failures.js'
-import { checkSignal, checkOptionNames } from '../../base/arguments.js'
+import { checkOptionNames, checkSignal } from '../../base/arguments.js'
 import { printAs } from '../../base/print-as.js'
+import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import type {
-  ApplyOptions, ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Session,
-  ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
+  ApplyOptions, ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadOptions, ReadyOptions, RemoteMembers,
+  Session, SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../../api/api.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
 import type { ChangedPolicy } from '../handle/admin-handle.js'
 import type { BacklogContext } from '../handle/backlog.js'
-import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
 import type { PipeEnd } from '../handle/pipe-end.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js'
@@ -59,8 +57,7 @@ import type { SnapshotReader } from '../../backup/backup.js'
 import type { Readiness } from '../../formation/index.js'
 import type { PeerInfo, Response, SnapshotPart } from '../../wire/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-import type { PeerId } from '@libp2p/interface'
-import type { Multiaddr } from '@multiformats/multiaddr'
+import type { AskOptions, CommandSource, HandleContext, ProposeOptions } from '../handle/handle-context.js'
 
 type CallOptions = Pick<ReadOptions, 'signal' | 'peer'>
 
@@ -97,7 +94,7 @@ export class Client extends AdminHandle implements ClientApi {
     const { clock, random, newId, log, self, work } = init
     this.#init = init
     this.namespace = init.namespace
-    this.#requests = new ClientRequests(init, () => { this.#writes.drain() })
+    this.#requests = new ClientRequests(init)
     const { signal, routing } = this.#requests
     this.context = {
       self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report(),
@@ -132,26 +129,24 @@ export class Client extends AdminHandle implements ClientApi {
   get [PIPE_END] (): PipeEnd {
     const { signal, isForming } = this.#requests
     const starting = isForming ? 'forming' : undefined
-    return { ...this.#backlog, signal, starting, servingGroup: this.clusterId, passOn: this.#writes.passOn }
+    return {
+      ...this.#backlog, signal, starting, servingGroup: this.clusterId,
+      write: (...write) => this.send(...write),
+      ask: (query, options) => this.#ask(query, options),
+      barrier: options => this.#barrier(options)
+    }
   }
 
   /** Not longer than the client waits for a member that does not respond at all. */
   protected get pollMs (): number { return clientPollMs(this.#init.options.attemptMs) }
 
-  async apply (command: Uint8Array, options?: CallOptions & ApplyOptions): Promise<Proposed> {
-    checkOptionNames(options, 'apply', [...CALL_OPTIONS, 'needsVersion', 'timeoutMs'])
-    if (!isBytes(command)) throw new InvalidArgumentError('The command must be a Uint8Array')
-    // Copied, because it may be sent later or again, and the caller may reuse its buffer.
-    try {
-      return await this.#writes.apply(new Uint8Array(command), options)
-    } catch (error) {
-      throw forCaller(error, options)
-    }
+  apply (command: Uint8Array, options?: CallOptions & ApplyOptions): Promise<Proposed> {
+    return applyAsClient(this.#writes, command, options)
   }
 
-  propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
+  propose (what: string, command: Uint8Array, options?: ProposeOptions, source?: CommandSource): Promise<Proposed> {
     const { signal } = this.context
-    return signal.aborted ? Promise.reject(signal.reason) : this.#writes.propose(what, command, options)
+    return signal.aborted ? Promise.reject(signal.reason) : this.#writes.propose(what, command, options, source)
   }
 
   /** Sends a command for the log. `kv`: it is one for the key-value store. */
@@ -166,7 +161,7 @@ export class Client extends AdminHandle implements ClientApi {
     return this.#requests.request(what, { propose }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
       clusterId: options?.clusterId,
-      explain: (error, peer) => explainError(error, write, { namespace, peer }, needsVersion)
+      explain: (error, peer) => explainError(error, write, { namespace, peer })
     })
   }
 
@@ -227,8 +222,7 @@ export class Client extends AdminHandle implements ClientApi {
     const command = toSetQuota(limits, options) as Uint8Array<ArrayBuffer>
     const read: Read<Proposed> = (response, peer) => requireField(response.proposed, 'the result of a proposal', peer, true)
     const { result } = await this.#administer('setQuota', { propose: { command, kv: true } }, read, {
-      signal: options?.signal, write: true,
-      explain: (error, peer) => explainError(error, PendingWrite.of(command), { namespace: this.namespace, peer })
+      signal: options?.signal, write: true
     })
     readResult(result)
   }
@@ -259,8 +253,6 @@ export class Client extends AdminHandle implements ClientApi {
     this.#barrierIndex = Math.max(this.#barrierIndex, index)
     return index
   }
-
-  async commandSet (options?: AbortOptions): Promise<number> { return commandSetOf(await this.stats({ signal: options?.signal })) }
 
   async latestRevision (options?: AbortOptions): Promise<number> {
     const read: Read<number> = (response, peer) => requireField(response.index?.revision, 'a revision', peer)
@@ -349,15 +341,11 @@ export class Client extends AdminHandle implements ClientApi {
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')
-    const { namespace, clusterId } = this
+    const { clusterId } = this
     const { clock, options: { requestMs } } = this.#init
     const read: Read<unknown> = (response, peer) => requireField(response.deleted, 'the outcome of the deletion', peer, true)
-    // An older member does not know this request.
-    const explain = (error: unknown, peer: PeerId): unknown => {
-      return error instanceof InvalidArgumentError ? outdatedError('destroy', namespace, [peer.toString()]) : error
-    }
     await untilDeleted(async timeoutMs => {
-      await this.#administer('the deletion', { destroy: {} }, read, { signal: options?.signal, write: true, timeoutMs, clusterId, explain })
+      await this.#administer('the deletion', { destroy: {} }, read, { signal: options?.signal, write: true, timeoutMs, clusterId })
     }, clock, requestMs)
     this.#requests.setDeleted()
   }
@@ -383,7 +371,7 @@ export class Client extends AdminHandle implements ClientApi {
     const { clock, namespace } = this.#init
     let latest: { missing: string, at: number } | undefined
     const onFailedAttempt = (error: Error): void => {
-      const missing = missingIn(error)
+      const { missing } = factsOf(error)
       if (missing === undefined) return
       latest = { missing, at: clock.now() }
       onProgress?.(missing)
@@ -403,7 +391,8 @@ export class Client extends AdminHandle implements ClientApi {
         if (!(error instanceof UnavailableError || error instanceof NoLeaderError)) throw error
         if (left > ms) continue
         // The last attempts are too short for an answer, so their errors would blame a member that runs, even as a cause.
-        const failure = `${namespace} is not ready after ${Math.round(timeoutMs)} ms`
+        const wholeMs = WHOLE_TIMEOUT in options ? Number(options[WHOLE_TIMEOUT]) : timeoutMs
+        const failure = `${namespace} is not ready after ${Math.round(wholeMs)} ms`
         if (latest !== undefined && clock.now() - latest.at <= READY_MS) throw new UnavailableError(`${failure}: ${latest.missing}`)
         throw new (error instanceof NoLeaderError ? NoLeaderError : UnavailableError)(`${failure}: ${reasonOf(error)}`)
       }

@@ -1,5 +1,5 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { Staggerer } from '../../scheduling/pacer.js'
+import { Pacer } from '../../scheduling/pacer.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -12,16 +12,16 @@ const MAX_PAUSE_MS = 8_000
 
 /** Limits the requests that all clients of a node send to follow their members. */
 export class TrackingPace {
-  readonly #extras: Staggerer
+  readonly #extras: Pacer
 
   /** `clients` returns the number of clients on the node. */
-  constructor (clock: Clock, private readonly clients: () => number) { this.#extras = new Staggerer(clock, PER_CLIENT_MS) }
+  constructor (clock: Clock, private readonly clients: () => number) { this.#extras = new Pacer(clock, PER_CLIENT_MS) }
 
   /** Shortest pause between two regular requests of one client, in ms. */
   get regularMs (): number { return this.clients() * PER_CLIENT_MS }
 
   /** Takes the next turn for an extra request, and returns the wait for it, in ms. */
-  takeExtra (): number { return this.#extras.take() }
+  takeExtra (): number { return this.#extras.reserve() }
 }
 
 export interface MemberTrackerInit {

@@ -25,8 +25,7 @@ export class PeerSearch {
   #following: { name: string, until: number } | undefined
   #searchedAt = -Infinity
 
-  /** `onShortcut` is called when the client turns from a member that forwards its requests to the leader. */
-  constructor (private readonly parts: RequestParts, private readonly onShortcut?: () => void) {
+  constructor (private readonly parts: RequestParts) {
     this.finder = parts.init.finder(parts.routing, parts.group)
   }
 
@@ -85,9 +84,7 @@ export class PeerSearch {
     if (leader === undefined) return
     this.#following = { name, until: now + FOLLOW_AGAIN_MS }
     this.finder.reach(leader, via).then(reached => {
-      if (!reached) return
-      this.parts.routing.leads(leader)
-      this.onShortcut?.()
+      if (reached) this.parts.routing.leads(leader)
     }, () => { /* the member goes on forwarding */ })
   }
 
@@ -119,7 +116,8 @@ export class PeerSearch {
     }
     if (options.trust === 'named') {
       return new NoPeerError(`No peer that this client trusts can be reached and serves ${namespace}${details}: ` +
-        'it uses only the peers in its option peers, and the members that they name. Check that these run, or name more members')
+        'it uses only the peers that it was given (option peers, or --peer), and the members that they name. ' +
+        'Check that these run, or name more members')
     }
     return new NoPeerError(`No reachable peer serves ${namespace}${details}: check that the node is connected to the mesh ` +
       "(bootstrap addresses, or the client's option peers) and that members are running")

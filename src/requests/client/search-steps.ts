@@ -1,4 +1,5 @@
 import { backoffMs } from '../../base/async/backoff.js'
+import { listFirst } from '../../base/list-first.js'
 import type { Clock } from '../../base/async/clock.js'
 
 /** How long a step waits before it is repeated. */
@@ -42,8 +43,7 @@ export class SearchSteps {
       if (outcome !== undefined) return [`${name} ${outcome}`]
       return underWay ? [`${name} has not responded for ${Math.round(now - startedAt)} ms`] : []
     }), last)
-    const more = lines.length - MAX_REPORTED
-    return [...lines.slice(0, MAX_REPORTED), ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
+    return listFirst(lines, MAX_REPORTED, '; ')
   }
 
   #end (step: Step, outcome: string | undefined): void {

@@ -1,14 +1,11 @@
-import { Gatherer } from '../../base/async/gatherer.js'
 import { withRefused } from '../protocol/refused-items.js'
-import { ONE_UNIT } from '../protocol/write-load.js'
 import { Backlog } from './backlog.js'
-import { SingleRequests } from '../../handle/single-requests.js'
 import type { BacklogContext } from './backlog.js'
-import type { AskOptions } from './handle.js'
 import type { WindowLimits } from '../../scheduling/work-window.js'
 import type { Answer, Query, QueryType, RequiredFreshness } from '../protocol/queries.js'
+import type { AskOptions } from './handle-context.js'
 
-type Shared = RequiredFreshness & Pick<AskOptions, 'timeoutMs' | 'peer'>
+type Shared = RequiredFreshness & Pick<AskOptions, 'timeoutMs' | 'peer' | 'signal'>
 
 export type SendRead = <K extends QueryType>(query: Query<K>, options?: AskOptions) => Promise<Answer<K>>
 /** Resolves with the index of the barrier. */
@@ -36,9 +33,9 @@ const atPeer = (kind: string, peer: AskOptions['peer']): string => peer === unde
  * need. Renewals and long polls never wait.
  */
 export class GatheredReads {
-  readonly #keys: Partial<Record<string, Gatherer<Uint8Array, Shared, Answer<'row'>>>> = {}
-  readonly #barriers: Partial<Record<string, Gatherer<undefined, AskOptions, number>>> = {}
-  readonly #queries: Partial<Record<string, SingleRequests>> = {}
+  readonly #keys: Partial<Record<string, Backlog<Uint8Array, Shared, Answer<'row'>>>> = {}
+  readonly #barriers: Partial<Record<string, Backlog<undefined, AskOptions, number>>> = {}
+  readonly #queries: Partial<Record<string, Backlog<Query, AskOptions, Answer<QueryType>>>> = {}
 
   constructor (private readonly context: BacklogContext, private readonly sendQuery: SendRead, private readonly sendBarrier: SendBarrier) {}
 
@@ -47,46 +44,44 @@ export class GatheredReads {
     if (query.type === 'row') return this.#askRow(query as Query<'row'>, options) as Promise<Answer<K>>
     if (query.type === 'keepAlive' || ('waitMs' in query && query.waitMs > 0)) return this.sendQuery(query, options)
     const kind = atPeer('consistency' in query ? `${query.type} ${query.consistency}` : query.type, options.peer)
-    return (this.#queries[kind] ??= new SingleRequests(this.context, QUERIES_WINDOW)).run(limits => this.sendQuery(query, limits), options)
+    const backlog = this.#queries[kind] ??= new Backlog(this.context, {
+      window: QUERIES_WINDOW,
+      maxCalls: 1,
+      send: async ([one], limits) => [await this.sendQuery<QueryType>(one, limits)]
+    })
+    return backlog.call(query as Query, { options, signal: options.signal }) as Promise<Answer<K>>
   }
 
   barrier ({ signal, timeoutMs, peer }: AskOptions = {}): Promise<number> {
-    const gatherer = this.#barriers[atPeer('', peer)] ??= new Gatherer({
-      dispatcher: new Backlog<undefined, AskOptions>(this.context, { window: KEYS_WINDOW, loadOf: () => ONE_UNIT }),
-      clock: this.context.clock,
+    const backlog = this.#barriers[atPeer('', peer)] ??= new Backlog(this.context, {
+      window: KEYS_WINDOW,
       maxCalls: Infinity,
-      maxBytes: Infinity,
-      sendBatch: async ({ length }, options, signal) => new Array<number>(length).fill(await this.sendBarrier({ ...options, signal })),
-      givenUp: (_input, reason) => reason
+      send: async ({ length }, options) => new Array<number>(length).fill(await this.sendBarrier(options))
     })
-    return gatherer.call(undefined, { kind: String(timeoutMs), options: { timeoutMs, peer }, size: 0, signal })
+    return backlog.call(undefined, { kind: String(timeoutMs), options: { timeoutMs, peer }, signal })
   }
 
   #askRow ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions): Promise<Answer<'row'>> {
-    const gatherer = this.#keys[atPeer(consistency, peer)] ??= this.#makeKeys()
+    const backlog = this.#keys[atPeer(consistency, peer)] ??= this.#makeKeys()
     const isPlain = timeoutMs === undefined && peer === undefined && consistency !== 'bounded'
     const kind = isPlain ? '' : `${maxAge} ${timeoutMs} ${String(peer)}`
-    return gatherer.call(key, { kind, options: { consistency, maxAge, timeoutMs, peer }, size: key.byteLength, signal })
+    return backlog.call(key, { kind, options: { consistency, maxAge, timeoutMs, peer }, size: key.byteLength, signal })
   }
 
-  #makeKeys (): Gatherer<Uint8Array, Shared, Answer<'row'>> {
-    const backlog = new Backlog<Uint8Array, Shared>(this.context, { window: KEYS_WINDOW, loadOf: () => ONE_UNIT })
-    return new Gatherer({
-      dispatcher: backlog,
-      clock: this.context.clock,
+  #makeKeys (): Backlog<Uint8Array, Shared, Answer<'row'>> {
+    return new Backlog(this.context, {
+      window: KEYS_WINDOW,
       maxCalls: MAX_KEYS,
-      maxBytes: MAX_KEY_BYTES,
-      sendBatch: async (keys, { consistency, maxAge, timeoutMs, peer }, signal, settle) => {
+      mayGrowTo: bytes => bytes <= MAX_KEY_BYTES,
+      send: async (keys, { consistency, maxAge, timeoutMs, peer, signal }, settle) => {
         const options = { signal, timeoutMs, peer }
         if (keys.length === 1) return [await this.sendQuery({ type: 'row', key: keys[0], consistency, maxAge }, options)]
         // Large values take several responses. Each goes to its callers at once, who may then drop it.
         for (let left = keys; left.length > 0;) {
           left = left.slice(await this.#readPage({ type: 'rowsOf', keys: left, consistency, maxAge }, options, settle))
-          backlog.noteServed()
         }
         return []
-      },
-      givenUp: (_key, reason) => reason
+      }
     })
   }
 

@@ -1,31 +1,24 @@
-import { InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError, NotAuthorizedError } from '../../errors.js'
+import { InvalidArgumentError, LeaseNotFoundError, LockLostError, NotAuthorizedError } from '../../errors.js'
 import { forCaller, rethrowFor, traceCalls } from '../../base/caller-stack.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
 import { copyOf } from '../../base/bytes.js'
 import { withSummary } from '../../base/print-as.js'
 import { singleUse } from '../../wire/command/single-use.js'
-import { checkNumber, checkOptions, checkSignal, toBytes, checkNoOptions, withOwnBytes } from '../../base/arguments.js'
+import { checkNoOptions, checkNumber, checkOptions, checkSignal, toBytes, withOwnBytes } from '../../base/arguments.js'
 import {
-  checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
-  listedKey, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn,
-  withIncrementedKey
+  checkHeld, checkLease, checkWrite, deletedBy, encode, listedKey, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
+  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withIncrementedKey
 } from './kv-operations.js'
-import { formatJson, parseJson } from '../../base/json.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
-import { checkTopic } from '../../api/kv-limits.js'
+import { checkCount, checkTopic } from '../../api/kv-limits.js'
 import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
-import { lastKey, listPages, readPage, wholeList } from './list-pages.js'
+import { lastKey, listPages, wholeList } from './list-pages.js'
 import { holdingsOf } from '../../recipes/shared/granting-group.js'
 import { graceOf, ttlInGroup } from '../../recipes/shared/lease-ttl.js'
-import { NewerCommand } from '../../recipes/shared/newer-command.js'
 import { Renewals } from '../../recipes/shared/renewals.js'
-import { sendWithDates } from '../../handle/dated-writes.js'
-import { checkCount } from '../../api/kv-limits.js'
 import { claimsOf } from '../../base/lease-claim.js'
-import type { LeaseClaim } from '../../base/lease-claim.js'
-import type { KeptLeases, LeaseContext } from './lease.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
 import { namedBarrier } from '../../recipes/lock/barrier.js'
@@ -38,9 +31,9 @@ import { Config } from '../../recipes/config/config.js'
 import { EventLog } from '../../recipes/event-log/event-log.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import { noteAcknowledgements } from '../../recipes/queue/queue-transaction.js'
-import { showKey } from '../../api/validate.js'
 import { WatchStarts } from './watch-starts.js'
 import { KvWatch } from './watch.js'
+import type { KeptLeases, LeaseContext } from './lease.js'
 import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
   ReadOptions, ReadResult, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
@@ -61,56 +54,9 @@ import type { Semaphore } from '../../recipes/lock/semaphore.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SubscriptionInit } from './live-subscription.js'
-import type { WatchProgress } from './watch.js'
-import type { KvAnswer, TxnCommand } from '../../kv/commands/kv-types.js'
+import type { KvAnswer, KvCommand, TxnCommand } from '../../kv/commands/kv-types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-
-/** The parts of the node that a handle uses. */
-export interface HandleContext
-  extends Pick<RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal' | 'requestMs' | 'whyUnserved'> {
-  /** Returns the cluster id of the group that the handle uses now. A merge or a recovery changes it. */
-  readonly clusterId?: () => string | undefined
-  /** The option `limits.batch`. Only members know it. */
-  readonly maxOperations?: number
-  /** Checks the option `peer` of a call. Only clients have it. */
-  readonly checkPeer?: (peer: unknown) => void
-}
-
-export interface ProposeOptions extends WriteOptions {
-  /** Only this group may execute the write. If the handle has moved to another one, nothing is done and it gets a LeaseNotFoundError. */
-  readonly clusterId?: string | undefined
-  /** The command is refused with a LeaseNotFoundError if it would end one of these leases, and that has another claim. */
-  readonly claims?: readonly LeaseClaim[] | undefined
-  /** The write is refused with a LeaseNotFoundError if the group's absorbed revision is higher than this. See outside-holders.ts. */
-  readonly absorbed?: number | undefined
-  /** See `ApplyOptions.needsVersion`. */
-  readonly needsVersion?: number | undefined
-  /** Default: the timeout of the handle. */
-  readonly timeoutMs?: number
-  /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
-  readonly attemptMs?: number
-  /** The caller has limited its wait, so the command does not wait longer than usual after a restart. */
-  readonly isLimited?: boolean
-  /** The result may be large, so the command must not share a response with others. */
-  readonly alone?: boolean
-  /** The result may be large, but the command may follow others in a bundle. No command follows it. */
-  readonly last?: boolean
-}
-export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
-  /** For a renewal through a client: see `ProposeOptions.clusterId`. */
-  readonly clusterId?: string | undefined
-  /** Default: the timeout of the handle. */
-  readonly timeoutMs?: number
-  /** For a renewal: a client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
-  readonly overdueMs?: number
-  /** A client calls this with the error of each attempt that fails. */
-  readonly onFailedAttempt?: (error: Error) => void
-  /** See `RetryOptions.failsIfBusy`. */
-  readonly failsIfBusy?: boolean
-  readonly progress?: WatchProgress
-  /** For a poll of changes: until this time (monotonic, ms), a client asks the leader and not just any member. */
-  readonly urgentUntil?: number
-}
+import type { AskOptions, CommandSource, HandleContext, ProposeOptions } from './handle-context.js'
 
 /** Maximum bytes of changes in one response. */
 const WATCH_BYTES = 1 << 20
@@ -121,8 +67,6 @@ const LEASES_PAGE = 10_000
 /** Number of calls of `keys` that begin again at the same time. */
 const RESTARTED_LISTS = 8
 
-const claimedGrant = new NewerCommand()
-
 /**
  * All operations of the built-in state machine, on top of a few that each handle provides: propose a command, and query the state. Members,
  * clients and sessions differ only in how these get to the group.
@@ -130,7 +74,7 @@ const claimedGrant = new NewerCommand()
 export abstract class KvHandle implements KeyValue, Recipes {
   static {
     traceCalls(this.prototype, {
-      except: ['batch', 'delete', 'get', 'getJson', 'getText', 'increment', 'publish', 'read', 'scan', 'set', 'setJson', 'txn']
+      except: ['batch', 'delete', 'get', 'getText', 'increment', 'publish', 'read', 'scan', 'set', 'txn']
     })
   }
 
@@ -145,7 +89,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   abstract readonly namespace: string
 
   /** Resolves with the command's index and result once it is applied. `what`: the operation, for error messages. */
-  abstract propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed>
+  abstract propose (what: string, command: Uint8Array, options?: ProposeOptions, source?: CommandSource): Promise<Proposed>
   abstract ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>>
   /**
    * Resolves once everything committed before the call is applied: on this member, or on the member that a client sends its next query to.
@@ -156,8 +100,6 @@ export abstract class KvHandle implements KeyValue, Recipes {
    * Returns a revision that includes everything committed before the call. The next query is answered from a state that is at least as new.
    */
   abstract latestRevision (options?: AbortOptions): Promise<number>
-  /** Returns a command set that all members of the group know. */
-  abstract commandSet (options?: AbortOptions): Promise<number>
   protected abstract readonly context: HandleContext
 
   /** Longest wait of a query at a member for a change or a message, in ms. */
@@ -175,17 +117,13 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** A function of its own, so that a waiting call keeps only the encoded command in memory. */
   #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
-    return command.type === 'txn' ? this.#setIfHeld(toKey(key), command, options) : this.#write('set', singleUse(encode(command)), options)
+    return command.type === 'txn' ? this.#setIfHeld(toKey(key), command, options) : this.#write('set', command, options)
   }
 
   async #setIfHeld (key: Uint8Array, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
     const done = await this.#transact('set', command, options)
     checkHeld(done, key, options?.version)
     return { revision: done.revision }
-  }
-
-  async setJson (key: Key, value: unknown, options?: SetOptions): Promise<Written> {
-    return await this.set(key, formatJson(value, 'The value', 'lenient'), options)
   }
 
   async increment (key: Key, by?: number, options?: IncrementOptions): Promise<Incremented> {
@@ -211,7 +149,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     // A batch may have a million operations elsewhere, and encoding them would block this member for seconds.
     const { maxOperations } = this.context
     if (maxOperations !== undefined && Array.isArray(operations)) checkCount('The batch', operations.length, 'operations', maxOperations)
-    return await this.#write('batch', encode(toBatch(operations)), options)
+    return await this.#write('batch', toBatch(operations), options)
   }
 
   async txn (txn: Txn, options?: WriteOptions): Promise<TxnResult> {
@@ -220,14 +158,13 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
     const holdings = holdingsOf(txn)
     const sent = reads ? { ...options, alone: true } : options
-    const transact = (own: TxnCommand): Promise<TxnResult> =>
-      holdings.length === 0 ? this.#transact('txn', own, sent) : this.#transactAsHolder(own, holdings, sent)
-    return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, transact))
+    const running = holdings.length === 0 ? this.#transact('txn', command, sent) : this.#transactAsHolder(command, holdings, sent)
+    return await noteAcknowledgements(txn, running)
   }
 
   async compact (revision: number, options?: WriteOptions): Promise<Written> {
     checkWrite(options, 'compact')
-    return await this.#write('compact', encode(toCompact(revision)), options)
+    return await this.#write('compact', toCompact(revision), options)
   }
 
   async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
@@ -237,12 +174,6 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async getText (key: Key, options?: ReadOptions): Promise<string | undefined> {
     const value = await this.get(key, options)
     return value === undefined ? undefined : toText(value)
-  }
-
-  async getJson<T = unknown> (key: Key, options?: ReadOptions): Promise<T | undefined> {
-    const own = toKey(key)
-    const value = await this.get(own, options)
-    return value === undefined ? undefined : parseJson(value, `The value of ${showKey(own)}`, 'lenient') as T
   }
 
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
@@ -259,7 +190,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async scan (options?: ScanOptions): Promise<Page> {
-    const { rows, more, revision, age } = await readPage(this, { type: 'rows', ...resolveScan(options) }, this.askOptions(options))
+    const { rows, more, revision, age } = await this.ask({ type: 'rows', ...resolveScan(options) }, this.askOptions(options))
     return { rows, revision, age, next: more ? copyOf(lastKey(rows)) : undefined }
   }
 
@@ -346,7 +277,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return doubleBarrier(this.recipes, name, count)
   }
 
-  get cron (): CronApi { return new Cron(this.recipes, this) }
+  get cron (): CronApi { return new Cron(this.recipes) }
 
   queue (name: string, options?: never): Queue {
     checkNoOptions(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
@@ -387,7 +318,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
         if (type === 'queue-take' || type === 'line-join') {
           return this.#grant(type, bytes, type === 'queue-take' ? { ...options, last: true } : options).then(grantOf, rethrowFor(options))
         }
-        return this.propose(type, bytes, options).then(answerOf, (error: unknown) => { throw forCaller(asNotHeld(error), options) })
+        return this.propose(type, bytes, options, command)
+          .then(answerOf, (error: unknown) => { throw forCaller(asNotHeld(error), options) })
       }
     }
   }
@@ -412,18 +344,14 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, hasClaim, renew, renewals, leases, cleanUp }
   }
 
-  /** Grants a lease with a claim, or without one if the group lacks the command for that. */
   async #grantClaimed (ttl: number, signal: AbortSignal | undefined): Promise<ClaimedLease> {
-    const { recipes } = this
-    const claim = claimedGrant.isRefused(recipes) ? undefined : recipes.newId() + recipes.newId()
-    const command = claim === undefined ? toGrant(ttl) : { ...toGrant(ttl), claim: Buffer.from(claim, 'hex') }
+    const claim = this.context.newId() + this.context.newId()
+    const command = encode({ ...toGrant(ttl), claim: Buffer.from(claim, 'hex') })
     try {
-      const granted = await this.#grant('grant', encode(command), { signal })
+      const granted = await this.#grant('grant', command, { signal })
       return { id: writtenOf(granted).revision, clusterId: granted.clusterId, claim }
     } catch (error) {
-      if (claim === undefined || !(error instanceof MembershipError)) throw forCaller(error, { signal })
-      claimedGrant.noteRefusal(recipes)
-      return await this.#grantClaimed(ttl, signal)
+      throw forCaller(error, { signal })
     }
   }
 
@@ -450,15 +378,15 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkPeer(options.peer)
   }
 
-  #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
+  #write (what: string, command: KvCommand, options: WriteOptions | undefined): Promise<Written> {
     this.#checkPeer(options)
-    return this.propose(what, command, options).then(writtenOf, rethrowFor(options))
+    return this.propose(what, singleUse(encode(command)), options, command).then(writtenOf, rethrowFor(options))
   }
 
   async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
     this.#checkPeer(options)
     try {
-      return readTxn((await this.propose(what, encode(command), options)).result, command)
+      return readTxn((await this.propose(what, encode(command), options, command)).result, command)
     } catch (error) {
       throw forCaller(withIncrementedKey(error, command), options)
     }

@@ -76,7 +76,7 @@ export class HeldLease implements GrantedLease {
   readonly id: number
   readonly ttl: number
   readonly clusterId: string | undefined
-  readonly #claim: string | undefined
+  readonly #claim: string
   /** Lazy, because most leases of locks end before anybody looks at their signal. */
   readonly #lost = new LazyAbortController()
   #until: number

@@ -1,11 +1,11 @@
-import { CompactedError, messageOf, ProtocolVersionError, UnavailableError } from '../../errors.js'
+import { CompactedError, messageOf, UnavailableError } from '../../errors.js'
 import { NEW_VIEW, VIEW_IDLE_MS } from '../protocol/list-view.js'
 import { spanAfter } from './kv-operations.js'
-import type { AskOptions, HandleContext } from './handle.js'
 import type { TaskLimit } from '../../scheduling/task-limit.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Answer, Query } from '../protocol/queries.js'
 import type { Row } from '../../recipes/key-value.js'
+import type { AskOptions, HandleContext } from './handle-context.js'
 
 /** Time between two renewals of a view, in ms. */
 const RENEW_MS = VIEW_IDLE_MS / 4
@@ -27,15 +27,6 @@ export interface ListInit {
   readonly total?: number
 }
 
-/** Reads one page. */
-export async function readPage (handle: Lister, query: Query<'rows'>, options: AskOptions | undefined): Promise<Answer<'rows'>> {
-  const page = await handle.ask(query, options)
-  if (query.ttls === true && page.ttls !== true) {
-    throw new ProtocolVersionError(`A member of ${handle.namespace} is too old to report ttls: upgrade it, or scan without the option ttls`)
-  }
-  return page
-}
-
 /**
  * Returns the pages of a list, all as of the revision of the first one. A member of 0.7.0 keeps no view, and reads each page from its
  * present state.
@@ -53,7 +44,7 @@ export async function * listPages (init: ListInit): AsyncGenerator<Answer<'rows'
       const plain = { ...query, span, limit: Math.min(query.limit, left) }
       const view = held?.name ?? (wantsView && left === total ? NEW_VIEW : undefined)
       // The view is as new as the caller has asked for, so its pages need no leader.
-      const page = await readPage(handle, { ...plain, view, ...held && { consistency: 'stale' } }, options)
+      const page = await handle.ask({ ...plain, view, ...held && { consistency: 'stale' } }, options)
       const isComplete = !page.more || page.rows.length === left
       const mustRepeat = held === undefined ? !wantsView && !isComplete : page.view === undefined
       wantsView = true

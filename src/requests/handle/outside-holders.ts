@@ -13,13 +13,13 @@ import { checkSameGroup } from '../protocol/retry.js'
 import { sendToKnownGroup } from './group-bound.js'
 import { KvHandle, noLease } from './handle.js'
 import { checkLease, encode, toGrant } from './kv-operations.js'
-import type { AskOptions, HandleContext, ProposeOptions } from './handle.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { KeyValue } from '../../recipes/key-value.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { OfGroup } from '../../recipes/shared/granting-group.js'
+import type { AskOptions, HandleContext, ProposeOptions } from './handle-context.js'
 
 /** A handle that a program has implemented itself is used as it is, because its public methods cannot tell groups apart. */
 type Handle = KeyValue & Pick<Recipes, 'queue'>
@@ -46,7 +46,7 @@ export async function writeForHolder<T> (handle: Handle, options: HolderOptions,
   const writeBy = async ({ clusterId, revision }: Absorbed): Promise<T> =>
     await write({ handle: viewOf(handle, clusterId, revision), hasEnded: id => id > 0 && id <= revision })
   const known = lastAbsorbed.get(handle)
-  const used = known?.isChecked === true && known.clusterId === groupOf(handle) ? known : await askAbsorbed(handle, signal)
+  const used = known !== undefined && known.clusterId === groupOf(handle) ? known : await askAbsorbed(handle, signal)
   try {
     return await writeBy(used)
   } catch (error) {
@@ -153,6 +153,5 @@ class GroupView extends KvHandle {
   }
 
   async barrier (options?: AbortOptions): Promise<number> { return await this.handle.barrier(options) }
-  async commandSet (options?: AbortOptions): Promise<number> { return await this.handle.commandSet(options) }
   async latestRevision (options?: AbortOptions): Promise<number> { return await this.handle.latestRevision(options) }
 }

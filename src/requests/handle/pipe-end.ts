@@ -1,7 +1,6 @@
-import type { ProposeOptions } from './handle.js'
+import type { SendBarrier, SendRead } from './gathered-reads.js'
+import type { SendWrite } from './gathered-writes.js'
 import type { LoadCounters } from '../../scheduling/work-queue.js'
-import type { Proposed } from '../protocol/proposed.js'
-import type { Load } from '../protocol/write-load.js'
 
 /** Key of an internal getter of members and clients, whose value is a {@link PipeEnd}. */
 export const PIPE_END = Symbol('pipe end')
@@ -19,6 +18,8 @@ export interface PipeEnd {
   /** See `HandleContext.clusterId`. */
   readonly servingGroup: string | undefined
   readonly whyUnserved: () => string
-  /** Sends a command or a bundle that the other handle has checked and gathered. */
-  readonly passOn: (what: string, command: Uint8Array, load: Load, options: ProposeOptions) => Promise<Proposed>
+  /** These three send a request at once, because the application's handle has checked it and held it in its backlog. */
+  readonly write: SendWrite
+  readonly ask: SendRead
+  readonly barrier: SendBarrier
 }

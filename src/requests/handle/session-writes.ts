@@ -1,5 +1,7 @@
 import { retry } from '../../base/async/backoff.js'
-import { BusyError, LeaseNotFoundError, NotLeaderError, QuotaExceededError, SessionExpiredError, UnknownOutcomeError } from '../../errors.js'
+import {
+  BusyError, LeaseNotFoundError, NotLeaderError, QuotaExceededError, SessionExpiredError, UnknownOutcomeError
+} from '../../errors.js'
 import { decodeKvResult } from '../../kv/definitions/kv-result.js'
 import { encodeKvCommand } from '../../kv/definitions/kv-command.js'
 import { MAX_SESSION_ANSWERS } from '../../kv/commands/kv-types.js'

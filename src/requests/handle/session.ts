@@ -4,7 +4,6 @@ import { checkOptions } from '../../base/arguments.js'
 import { KvHandle } from './handle.js'
 import { SessionWrites } from './session-writes.js'
 import { printAs } from '../../base/print-as.js'
-import type { AskOptions, HandleContext } from './handle.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { GrantedLease } from '../../recipes/shared/granting-group.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
@@ -12,6 +11,7 @@ import type { SessionWritesInit } from './session-writes.js'
 import type { WriteOptions } from '../../recipes/key-value.js'
 import type { Session as SessionApi, SessionOptions } from '../../recipes/session.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { AskOptions, HandleContext } from './handle-context.js'
 
 export interface SessionInit {
   readonly handle: KvHandle
@@ -84,7 +84,6 @@ class Session extends KvHandle implements SessionApi {
   }
 
   async barrier (options?: AbortOptions): Promise<number> { return await this.init.handle.barrier(options) }
-  async commandSet (options?: AbortOptions): Promise<number> { return await this.init.handle.commandSet(options) }
   async latestRevision (options?: AbortOptions): Promise<number> { return await this.init.handle.latestRevision(options) }
 
   async close (options?: AbortOptions): Promise<void> {

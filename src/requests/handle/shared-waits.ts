@@ -6,10 +6,10 @@ import { isTransient } from '../../base/failures.js'
 import { MAX_WAITS } from '../../wire/command/commands.js'
 import { bytesOfWait, laterPosition } from '../protocol/queries.js'
 import { decodeWaitAnswer } from '../protocol/query-codec.js'
-import type { AskOptions, HandleContext } from './handle.js'
 import type { Answer, NumberedWait, Query, QueryType, QuietMark, WaitType } from '../protocol/queries.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { WaitAnswer } from '../../wire/index.js'
+import type { AskOptions, HandleContext } from './handle-context.js'
 
 /** Pause before the waits are sent to a new set. */
 const REOPEN = { minMs: 10, maxMs: 2_000 }

@@ -1,7 +1,6 @@
 import { whenAborted } from '../../base/async/signals.js'
-import type { GatheredCall } from '../../base/async/gatherer.js'
 
-type Call = Pick<GatheredCall<unknown>, 'reject' | 'signal'>
+interface Call { readonly signal: AbortSignal | undefined, readonly reject: (reason: unknown) => void }
 
 /** Rejects waiting calls when their signals abort. Thousands may share a signal, so each signal gets only one listener. */
 export class WaitingAborts {

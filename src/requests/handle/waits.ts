@@ -4,7 +4,7 @@
  */
 export const MEMBER_POLL_MS = 60_000
 
-/** Returns the longest single poll of a client, in ms. An older member without a leader holds a poll until its end. */
+/** Returns the longest single poll of a client, in ms. */
 export const clientPollMs = (attemptMs: number): number => Math.min(10_000, attemptMs)
 
 /** Returns how long a member's session waits for one attempt, in ms. It can send a write three times within the timeout of a request. */

@@ -1,11 +1,8 @@
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { machineVersionOf } from '../../base/machine-version.js'
 import { MembershipError } from '../../errors.js'
-import { decodeKvCommand, featureOf, neededSet } from '../../machine/index.js'
-import { spansClock } from '../../kv/rules/clock.js'
+import { featureOf, neededSet } from '../../kv/index.js'
 import type { CommandSets } from '../../member/membership/command-sets.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { KvCommand } from '../../machine/index.js'
 import type { PendingCommand, PendingWrite } from '../protocol/pending-write.js'
 
 type Sets = Pick<CommandSets, 'current' | 'require'>
@@ -16,12 +13,12 @@ type Sets = Pick<CommandSets, 'current' | 'require'>
  */
 export function checkKnown (write: PendingWrite, sets: Sets): PendingWrite | Promise<PendingWrite> {
   const { current } = sets
-  const tooNew = write.commands.filter(({ decoded }) => neededSet(decoded) > current || endangersClock(decoded, current))
+  const tooNew = write.commands.filter(({ decoded }) => neededSet(decoded) > current)
   return tooNew.length === 0 ? write : raiseFor(tooNew, sets).then(refusals => write.check(command => refusals.get(command)))
 }
 
 /** Refuses a command on the leader. The newest configuration counts, because the command would commit only after it. */
-export function checkNeededVersion (group: GroupHandle, needed: number): void {
+export function checkNeededVersion (group: Pick<GroupHandle, 'namespace' | 'status'>, needed: number): void {
   const version = machineVersionOf(group.status().configuration)
   if (needed <= version) return
   throw new MembershipError(`The command needs version ${needed} of the state machine, and ${group.namespace} has version ${version}: ` +
@@ -35,20 +32,10 @@ async function raiseFor (commands: readonly PendingCommand[], sets: Sets): Promi
     const { decoded } = command
     try {
       if (neededSet(decoded) > current) await sets.require(neededSet(decoded), featureOf(decoded))
-      if (endangersClock(decoded, current)) {
-        await sets.require(NEEDED_SETS.sparedClock, 'The deletion of a range that includes the keys under "\\0clock/"')
-      }
     } catch (error) {
       if (!(error instanceof MembershipError)) throw error
       refusals.set(command, error)
     }
   }
   return refusals
-}
-
-/** Returns whether a command would delete rows of the clock on members that do not spare them. */
-function endangersClock (command: KvCommand, commandSet: number): boolean {
-  if (commandSet < NEEDED_SETS.kvCommands || commandSet >= NEEDED_SETS.sparedClock) return false
-  if (command.type === 'session') return endangersClock(decodeKvCommand(command.command), commandSet)
-  return command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'delete-range' && spansClock(op))
 }

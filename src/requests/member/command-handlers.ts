@@ -5,7 +5,6 @@ import {
 } from '../../errors.js'
 import { encodeSnapshotFacts } from '../../backup/backup.js'
 import { equalBytes } from '../../base/bytes.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { checkIncarnation, decodeChanges } from '../protocol/member-changes.js'
 import { raiseMachineVersion } from './machine-version.js'
@@ -40,7 +39,6 @@ import type { Scrubber } from '../../member/damage/scrubber.js'
 import type { BackupSchedule } from '../../backup/schedule/backup-schedule.js'
 import type { ClusterStats } from '../../api/api.js'
 import type { NodeContext } from '../../member/context/node-context.js'
-import type { DrainProgress } from '../../addons/pool/drain-progress.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { QuerySender } from '../../kv/local/member-queries.js'
 import type { Answer as QueryAnswer, Query, QueryType } from '../protocol/queries.js'
@@ -57,6 +55,8 @@ export interface RequestHost extends MemberParts {
   /** Set while this member has stopped because its data is damaged. */
   readonly damagedIncarnation?: string | undefined
   leave: (options: LeaveOptions) => Promise<void>
+  destroy: (options: RequestOptions) => Promise<void>
+  transfer: (to: string | undefined, options: RequestOptions) => Promise<void>
 }
 
 /** The peer that sent a request. */
@@ -140,7 +140,7 @@ const NODE_ROUTES = {
     right: anybody,
     serve: async ({ hosts, node, peer, request: { namespace } }, meet) => {
       // A node of a pool refuses another key for the pool's name, also if it does not host the directory.
-      const hosted = meet.forming && Uint8Array.from(meet.forming.names, name => Number(hosts.has(name) || node.pools.byName.has(name)))
+      const hosted = meet.forming && Uint8Array.from(meet.forming.names, name => Number(hosts.has(name) || node.pools.has(name)))
       return { met: { ...await node.exchange.answer(peer, { namespace, meet }), hosted } }
     }
   },
@@ -209,7 +209,7 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
   },
   destroy: {
     state: 'member', right: admin('delete the namespace'),
-    serve: async ({ host, options }) => await host.admin.destroy(options).then(() => ({ deleted: {} }))
+    serve: async ({ host, options }) => await host.destroy(options).then(() => ({ deleted: {} }))
   },
   // A new member does not know yet who the other members are.
   readMachineVersion: {
@@ -253,6 +253,11 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
 const NODE_FIELDS = Object.keys(NODE_ROUTES) as Array<keyof typeof NODE_ROUTES>
 const NAMESPACE_FIELDS = Object.keys(NAMESPACE_ROUTES) as Array<keyof typeof NAMESPACE_ROUTES>
 
+function fieldOf<F extends Field> (request: Incoming, fields: readonly F[]): F | undefined {
+  for (const field of fields) if (request[field] !== undefined) return field
+  return undefined
+}
+
 /** The requests with which nodes find each other. They need only this node's connections. */
 const DISCOVERY_FIELDS = new Set<Field>(['meet', 'findHosts', 'stopHosting', 'introduce', 'dialBack'])
 const NO_HOSTS: ReadonlyMap<string, RequestHost> = new Map()
@@ -262,7 +267,7 @@ const NO_HOSTS: ReadonlyMap<string, RequestHost> = new Map()
  * `awaitsPeers`: the node has just started, and may not know the hosts of a namespace yet.
  */
 export async function serveWithoutDisk (node: ServingNode, request: Incoming, from: RequestSender, awaitsPeers: boolean): Promise<Answer> {
-  const field = NODE_FIELDS.find(name => request[name] !== undefined)
+  const field = fieldOf(request, NODE_FIELDS)
   // After this error, nodes and clients of every version ask for the hosts of the namespace.
   if (field === undefined) throw new UnknownNamespaceError('This node has no data directory, so it hosts no namespace: ask another')
   if (!DISCOVERY_FIELDS.has(field)) {
@@ -278,7 +283,7 @@ export async function serveWithoutDisk (node: ServingNode, request: Incoming, fr
 export async function serve (
   hosts: ReadonlyMap<string, RequestHost>, node: ServingNode, request: Incoming, from: RequestSender
 ): Promise<Answer> {
-  const field = NODE_FIELDS.find(name => request[name] !== undefined)
+  const field = fieldOf(request, NODE_FIELDS)
   if (field !== undefined) {
     const [route, call] = [NODE_ROUTES[field] as Route<NodeCall, unknown>, { hosts, node, peer: from.peer, request }]
     route.right(call, request[field])
@@ -335,7 +340,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     // Set for members too, because the member that gets this next may know already that the caller was removed.
     origin: by
   }
-  const field = NAMESPACE_FIELDS.find(name => request[name] !== undefined)
+  const field = fieldOf(request, NAMESPACE_FIELDS)
   if (field === undefined) return refuseUnknown(host, request)
   const [route, body] = [NAMESPACE_ROUTES[field] as NamespaceRoute<unknown>, request[field]]
   const call = { host, by, peer, sender, request, options }
@@ -356,7 +361,7 @@ async function refuseWhileLoading ({ member: { namespace }, node, options: { key
     if (keys !== undefined) await node.exchange.onDisk.recordIfStored(namespace, rendezvousDigests(namespace, keys))
     throw new UnknownNamespaceError(message)
   }
-  const isCall = CALLER_FIELDS.some(name => request[name] !== undefined) ||
+  const isCall = fieldOf(request, CALLER_FIELDS) !== undefined ||
     NAMESPACE_FIELDS.some(name => request[name] !== undefined && NAMESPACE_ROUTES[name] === QUERY)
   if (isCall) node.openings.hurry(namespace, 'caller')
   throw new UnavailableError(message)
@@ -428,8 +433,7 @@ async function safeToStop ({ node }: NodeCall): Promise<Answer> {
 
 /** Requires the node's operator, except for a probe, which only asks whether this node is in the pool. */
 function operatorOfPool (call: NodeCall, { pool, probe }: Body<'poolQuestion'>): void {
-  const { pools } = call.node
-  if (pools?.find(pool) === undefined && pools?.opening().includes(pool) !== true) {
+  if (call.node.pools?.runs(pool) !== true) {
     throw new UnknownNamespaceError(`This node is in no pool ${pool.slice(0, 255)}: ask another`)
   }
   if (probe !== true) operator('ask it about its pool')(call, undefined)
@@ -438,13 +442,9 @@ function operatorOfPool (call: NodeCall, { pool, probe }: Body<'poolQuestion'>):
 /** Answers one question of the command line about a pool. The node does the work, because only it has the pool's keys and rights. */
 async function answerForPool ({ node }: NodeCall, { pool: name, probe, leave, drain }: Body<'poolQuestion'>): Promise<Answer> {
   if (probe === true) return { outstanding: NOTHING_OUTSTANDING }
-  const pool = present(node.pools.find(name), 'this node has not opened the pool yet')
-  const look = async (): Promise<Partial<DrainProgress>> => {
-    if (leave !== undefined) return await pool.departures.step(checkPeer(leave, 'the node that leaves').toString(), {})
-    return drain === undefined ? { missing: await pool.whyNotReady({}) } : await pool.departures.progress(drain, {})
-  }
-  const { missing, ...progress } = await look()
-  return { outstanding: { ...NOTHING_OUTSTANDING, ...progress, missing: missing === undefined ? [] : [missing] } }
+  const leaving = leave === undefined ? undefined : checkPeer(leave, 'the node that leaves').toString()
+  const left = present(await node.pools.outstanding(name, { leave: leaving, drain }), 'this node has not opened the pool yet')
+  return { outstanding: { ...NOTHING_OUTSTANDING, ...left } }
 }
 
 /** Names the leader in the response of a follower, so that the caller can go there at once next time. */
@@ -507,13 +507,8 @@ async function proposeToKv ({ host, by }: Call, body: Body<'propose'>, options: 
   if (write.commands.length === 0) return answerToWrite(host, write.settle())
   host.workers.serves(by)
   const leaseOwner = checks.grantsLease ? access.ownerFor(by) : undefined
-  // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name. A newer leader
-  // must know the caller, to keep its writes in order.
-  const isInOwnName = checks.givingUp === write.commands.length && !host.member.leading &&
-    commandSetOf(host.member.group?.status().configuration ?? {}) < NEEDED_SETS.givingUp
-  const checked = isInOwnName ? { ...options, origin: undefined } : options
   const isPlain = leaseOwner === undefined && claims === undefined && absorbed === undefined
-  const done = await host.writes.propose(write, true, isPlain ? checked : { leaseOwner, claims: claims?.list, absorbed, ...checked })
+  const done = await host.writes.propose(write, true, isPlain ? options : { leaseOwner, claims: claims?.list, absorbed, ...options })
   return answerToWrite(host, fitResults(done))
 }
 
@@ -659,13 +654,18 @@ async function readPolicy ({ host: { member, reads, callLeader }, options }: Cal
 }
 
 async function transfer ({ host, options }: Call, { peer }: Body<'transfer'>): Promise<Answer> {
-  await host.admin.transfer(peer, options)
+  await host.transfer(peer, options)
   return { index: { index: host.member.group?.status().commit ?? 0 } }
 }
 
-async function join ({ host: { access, member, node, admin }, peer, options }: Call, signed: Body<'join'>): Promise<Answer> {
+async function join ({ host, peer, options }: Call, signed: Body<'join'>): Promise<Answer> {
+  const { access, member, node, admin } = host
   // A member that forwards a request has counted it already. Other peers only claim that they forward one.
   if (isFirstHop(options) || !access.isMember(peer)) node.joins.enter(peer, member.namespace)
+  // Hundreds of admissions would take the time of the openings. A refusal at once would only bring the next request.
+  const busy = (): Error => new BusyError('This node is still loading its namespaces: ask again later')
+  const isLoaded = (): true | undefined => !node.openings.hasBacklog || undefined
+  if (node.openings.hasBacklog) await member.until(isLoaded, options.timeoutMs / 2, undefined, busy, host.options.timings.heartbeatMs)
   return { joined: await admin.admit(signed, options) }
 }
 

@@ -17,7 +17,7 @@ export interface LeaderCallsInit {
   readonly openGroup: () => { readonly writes: RecentWrites } | undefined
 }
 
-/** Returns an index that the group has committed. Undefined while it takes no writes with ids. */
+/** Returns an index that the group has committed. Undefined if this member knows none. */
 export function committedIndexOf ({ member: { group }, openGroup }: Pick<LeaderCallsInit, 'member' | 'openGroup'>): number | undefined {
   return group && openGroup()?.writes.committedIn(group)
 }

@@ -1,36 +1,17 @@
 import { bounded } from '../../base/async/signals.js'
 import { MembershipError, NamespaceDeletedError, NoLeaderError } from '../../errors.js'
 import { isVoter } from '../protocol/group-view.js'
-import { checkLeave } from '../protocol/member-changes.js'
-import type { LeaveOptions as CallerOptions } from '../../api/membership.js'
-import type { NodeContext } from '../../member/context/node-context.js'
+import { shell } from '../../base/shell.js'
 import type { MemberParts } from './member-parts.js'
+import type { ProcedureOptions } from './procedures.js'
 
 /** How often a wait for the group looks again, in ms. A node that comes back opens it without a change of its state. */
 const GROUP_POLL_MS = 50
 
-export interface LeaveOptions {
-  /** Longest wait in ms for the group, and for a learner that takes over. */
-  readonly timeoutMs: number
-  readonly signal?: AbortSignal
+/** The timeout is the longest wait for the group, and for a learner that takes over. */
+export interface LeaveOptions extends Pick<ProcedureOptions, 'timeoutMs' | 'signal' | 'hasDefaultTimeout'> {
   /** Leave even if the group refuses to remove this member, or does not answer. */
   readonly force: boolean
-}
-
-interface LeavingHost { readonly node: Pick<NodeContext, 'clock' | 'procedures'>, leave: (options: LeaveOptions) => Promise<void> }
-
-/** Leaves a namespace when its turn has come. If a thousand begin at once, live voters respond too late, and many removals are refused. */
-export async function leaveInTurn (host: LeavingHost, options: CallerOptions | undefined): Promise<void> {
-  const limits = checkLeave(options)
-  // Its signal may abort at any time, and it would then leave without having asked the group.
-  if (limits.force && limits.signal !== undefined) return await host.leave(limits)
-  const { clock, procedures } = host.node
-  // Only the caller's own timeout includes the wait.
-  if (options?.timeout === undefined) return await procedures.run(async () => { await host.leave(limits) }, limits.signal)
-  const since = clock.now()
-  await procedures.runWithin(limits.timeoutMs / 2, async () => {
-    await host.leave({ ...limits, timeoutMs: Math.max(1, limits.timeoutMs - Math.floor(clock.now() - since)) })
-  }, limits.signal)
 }
 
 type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'admin'>
@@ -74,7 +55,8 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
     const stranded = parts.membership?.stranded
     if (stranded !== undefined) throw new NoLeaderError(`This node cannot leave ${namespace}. ${stranded}`, { cause: error })
     throw new NoLeaderError(`This node cannot leave ${namespace}, as the group has no leader: most of its voters may be out of reach. ` +
-      'Start them, or leave with force (option of leave and leaveAll) and accept that they may never form a majority again',
+      'Start them, or leave with force and accept that they may never form a majority again ' +
+      shell`(option of leave and leaveAll, or "raftmesh leave ${namespace} --force" while this node runs)`,
     { cause: error })
   }
 }

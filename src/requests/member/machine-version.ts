@@ -1,10 +1,8 @@
 import { withMachineVersion } from '../../access/policy.js'
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { machineVersionOf } from '../../base/machine-version.js'
 import { MembershipError, messageOf } from '../../errors.js'
 import { WrongMachineError } from '../../machine/wrong-machine.js'
 import { allMembers } from '../protocol/group-view.js'
-import { explainUnknown } from '../protocol/outdated.js'
 import { requireField } from '../protocol/requests.js'
 import { peerIdOf, peerOf } from '../../wire/index.js'
 import type { GroupHandle } from '../../engine/index.js'
@@ -14,7 +12,6 @@ import type { MemberParts } from './member-parts.js'
 
 /** How often the members are asked, if the configuration changes meanwhile each time. */
 const TRIES = 10
-const FEATURE = 'raiseMachineVersion'
 
 /** @throws InvalidArgumentError if the program is too old for the configuration. `known`: its option `machineVersion` */
 export function checkProgram (namespace: string, configuration: Configuration, known = 0): void {
@@ -26,19 +23,17 @@ export function checkProgram (namespace: string, configuration: Configuration, k
 
 /** Resolves with the index of a committed configuration that has at least this version. */
 export async function raiseMachineVersion (host: MemberParts, version: number, options: RequestOptions): Promise<number> {
-  const { member, callLeader } = host
-  return await callLeader({
+  return await host.callLeader({
     what: 'the raise of the machine version',
     write: true,
     here: async (group, ms) => await raiseHere(host, group, version, ms, options.signal),
     action: { raiseMachineVersion: { version } },
     read: (response, peer) => requireField(response.index, 'an index', peer, true).index
-  }, options).catch((error: unknown) => { throw explainUnknown(error, FEATURE, { namespace: member.namespace, peer: member.leader }) })
+  }, options)
 }
 
 /** No answer is remembered, because its member may be rolled back at any time. */
 async function raiseHere (host: MemberParts, group: GroupHandle, version: number, ms: number, signal?: AbortSignal): Promise<number> {
-  if (version > 0) await host.membership?.commandSets?.require(NEEDED_SETS.machineVersions, FEATURE)
   for (let tries = 1; ; tries++) {
     const { configuration, configurationIndex } = await host.member.configurationSettled()
     const current = machineVersionOf(configuration)

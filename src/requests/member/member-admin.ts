@@ -1,15 +1,13 @@
 import { peerIdFromString } from '@libp2p/peer-id'
-import { InvalidArgumentError, MembershipError, NotLeaderError } from '../../errors.js'
+import { MembershipError, NotLeaderError } from '../../errors.js'
 import { applyEdit, deletedPolicy } from '../../access/policy-edits.js'
 import { isDeleted } from '../../access/policy.js'
 import { timeLimit } from '../../base/async/signals.js'
-import { NEEDED_SETS } from '../../base/command-set.js'
 import { unsafeReason, verifyJoin, votersAfter } from '../../formation/index.js'
 import { parseAddresses } from '../../mesh/peers/addresses.js'
 import { deletedError } from '../protocol/deletion.js'
 import { allMembers, isVoter, memberList } from '../protocol/group-view.js'
 import { encodeChanges } from '../protocol/member-changes.js'
-import { outdatedError } from '../protocol/outdated.js'
 import { requireField } from '../protocol/requests.js'
 import { verificationOf } from '../protocol/verification.js'
 import { peerOf, PolicyOp } from '../../wire/index.js'
@@ -119,18 +117,13 @@ export class MemberAdmin {
       what: 'a check of all members',
       write: false,
       here: async () => {
-        await this.#open.membership.commandSets?.require(NEEDED_SETS.marks, 'verify')
         const verifying = openGroup()?.scrubber.verify()
         if (verifying === undefined) throw new NotLeaderError(`This member does not lead ${member.namespace} any more`)
         return await verifying
       },
       action: { verify: {} },
       read: verificationOf
-    }, options).catch((error: unknown) => {
-      if (!(error instanceof InvalidArgumentError) || member.leader === undefined) throw error
-      // The leader does not know this request.
-      throw outdatedError('verify', member.namespace, [member.leader.toString()])
-    })
+    }, options)
   }
 
   async changePolicy (edit: PolicyEdit, expectedIndex: number | undefined, options: RequestOptions): Promise<number> {
@@ -155,15 +148,12 @@ export class MemberAdmin {
     }, options).catch((error: unknown) => {
       // The commit closes the group, and that may end this call first.
       if (member.isDeleted) throw deletedError(member.namespace)
-      if (!(error instanceof InvalidArgumentError) || member.leading || member.leader === undefined) throw error
-      // The leader does not know this request.
-      throw outdatedError('destroy', member.namespace, [member.leader.toString()])
+      throw error
     })
   }
 
   async #destroyHere (group: GroupHandle, options: RequestOptions): Promise<void> {
     const { member } = this.init
-    await this.#open.membership.commandSets?.require(NEEDED_SETS.deletion, 'destroy')
     for (let tries = 1; ; tries++) {
       const { configuration, configurationIndex } = await member.configurationSettled()
       if (isDeleted(configuration.policy)) return
@@ -231,7 +221,8 @@ export class MemberAdmin {
     const found = allMembers(configuration).filter(member => peerOf(member) === peer)
     const member = found.find(each => isVoter(configuration, each)) ?? found[0]
     if (member === undefined) {
-      throw new MembershipError(`Peer ${peer} is no member of ${this.init.member.namespace}: members() lists those that are`)
+      throw new MembershipError(`Peer ${peer} is no member of ${this.init.member.namespace}: ` +
+        'members(), "raftmesh members" or GET /v1/members lists those that are')
     }
     return member
   }

@@ -8,17 +8,17 @@ import { retryRequest } from '../protocol/retry.js'
 import { callLeader, checkMember } from './leader-calls.js'
 import type { LeaderCallsInit } from './leader-calls.js'
 import type { RecentWrites } from './recent-writes.js'
-import type { SharedReads } from '../../node/member/requests/shared-reads.js'
 import type { NodeContext } from '../../member/context/node-context.js'
 import type { Access } from '../../access/access.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { GroupHandle } from '../../engine/index.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 
 export interface MemberReadsInit extends LeaderCallsInit {
   readonly node: LeaderCallsInit['node'] & Pick<NodeContext, 'health' | 'space'>
   readonly options: Pick<ResolvedJoinOptions, 'leaseReads'>
   readonly access: Pick<Access, 'waitsFor'>
-  readonly openGroup: () => { readonly reads: SharedReads, readonly writes: RecentWrites, readonly hang?: string | undefined } | undefined
+  readonly openGroup: () => { readonly writes: RecentWrites, readonly hang?: string | undefined } | undefined
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
 }
@@ -33,6 +33,9 @@ const MAX_WATCH_LAG_MS = 500
 
 /** Confirms that this member's state is recent enough for a read, and knows when another member must serve it. */
 export class MemberReads {
+  /** The log index that an overdue read was waiting for, until this member has applied it. */
+  #overdue: { readonly group: GroupHandle, readonly index: number } | undefined
+
   constructor (private readonly init: MemberReadsInit) {}
 
   /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
@@ -106,7 +109,19 @@ export class MemberReads {
   get #isFarBehind (): boolean {
     const { leader, leading, state } = this.init.member
     // A new member learns of its own admission last, after the snapshot and the log before it.
-    return !leading && leader !== undefined && (state === 'joining' || this.init.openGroup()?.reads.isOverdue === true)
+    return !leading && leader !== undefined && (state === 'joining' || this.#isOverdue)
+  }
+
+  get #isOverdue (): boolean {
+    const overdue = this.#overdue
+    if (overdue !== undefined && overdue.group === this.init.member.group && overdue.group.status().applied < overdue.index) return true
+    this.#overdue = undefined
+    return false
+  }
+
+  #noteOverdue (): void {
+    const { group } = this.init.member
+    this.#overdue = group && { group, index: group.confirmedReadIndex }
   }
 
   /** Returns the error for a read, if this member follows a leader but is too far behind it. */
@@ -121,7 +136,7 @@ export class MemberReads {
 
   #lateRead ({ timeoutMs, origin }: RequestOptions): UnavailableError {
     const { member } = this.init
-    this.init.openGroup()?.reads.noteOverdue()
+    this.#noteOverdue()
     const behind = this.diskFault === undefined
       ? 'this member is still catching up with its leader. Try again, or wait until it is ready'
       : `the disk of this member is ${this.diskFault}, so it falls behind. Mend the disk, or use another node`
@@ -140,14 +155,13 @@ export class MemberReads {
       const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
       checkMember(member, false, options.arrivedIn)
       const callAt = clock.now()
-      const reads = this.init.openGroup()?.reads ?? group
-      const confirmed = lease && this.init.options.leaseReads ? group.readIndex({ lease }) : reads.readIndex()
+      const confirmed = group.readIndex({ lease: lease && this.init.options.leaseReads })
       const index = await route.whileHeard(confirmed, {
         ms: startedAt + options.timeoutMs - callAt,
         signal: options.signal,
         late: () => this.#lateRead(options),
         check: () => {
-          this.init.openGroup()?.reads.noteOverdue()
+          this.#noteOverdue()
           if (mayMove) this.checkFollowing()
         }
       })

@@ -2,7 +2,7 @@ import { LeaseNotFoundError, UnavailableError } from '../../errors.js'
 import { claimsField, misclaimed } from '../../base/lease-claim.js'
 import { isPromise } from '../../base/realms.js'
 import { NotMemberError } from '../../base/request-errors.js'
-import { decodeKvCommand, takesSpace } from '../../machine/index.js'
+import { decodeKvCommand, takesSpace } from '../../kv/index.js'
 import { withoutResults } from '../../kv/definitions/dropped-results.js'
 import { leasesEndedBy } from '../../kv/definitions/ended-leases.js'
 import { givenWayError } from '../protocol/given-way.js'
@@ -13,15 +13,12 @@ import { bothRefused } from '../protocol/refused-items.js'
 import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
 import { QUEUED_PART, requireField } from '../protocol/requests.js'
 import { ArrivalOrder } from './arrival-order.js'
-import { checkKnown, checkNeededVersion } from './command-gate.js'
+import { checkKnown } from './command-gate.js'
 import { callLeader, committedIndexOf } from './leader-calls.js'
 import { ReserveAllowance } from './reserve-allowance.js'
-import { append } from '../../node/member/requests/shared-writes.js'
-import { noteOf } from './write-notes.js'
 import type { LeaderCallsInit } from './leader-calls.js'
+import type { LeaderQueue } from './leader-queue.js'
 import type { RecentWrites } from './recent-writes.js'
-import type { SharedEntries } from '../../node/member/requests/shared-writes.js'
-import type { Throttle } from '../../node/member/requests/throttle.js'
 import type { EntryWrite, NewWrite } from './write-notes.js'
 import type { Membership } from '../../member/membership/membership.js'
 import type { GuestClient, NodeContext } from '../../member/context/node-context.js'
@@ -30,15 +27,16 @@ import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { LoadCounters } from '../../scheduling/work-queue.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { KvCommand, KvState } from '../../machine/index.js'
+import type { KvCommand } from '../../kv/index.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { PendingWrite } from '../protocol/pending-write.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { WriteId } from '../../wire/index.js'
+import type { KvState } from '../../machine/types.js'
 
 /** The parts of `OpenGroup` that carry out writes. */
 interface GroupParts {
-  readonly throttle: Throttle, readonly entries: SharedEntries, readonly membership: Membership, readonly writes: RecentWrites
+  readonly queue: LeaderQueue, readonly membership: Membership, readonly writes: RecentWrites
 }
 
 export interface MemberWritesInit extends LeaderCallsInit {
@@ -84,7 +82,7 @@ export class MemberWrites {
       } catch (error) {
         // A peer goes to the members itself. This node would hold its write, and send it with this node's own rights.
         if (!(error instanceof NotMemberError) || options.origin !== undefined) {
-          throw explainError(error, write, { namespace: member.namespace, peer: member.leader }, options.needsVersion)
+          throw explainError(error, write, { namespace: member.namespace, peer: member.leader })
         }
       }
     }
@@ -154,14 +152,7 @@ export class MemberWrites {
     }
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
-    const request = { origin, waitMs }
-    if (!kv) {
-      return await open.throttle.run(write, request, async ms => {
-        // Check after the wait, because a change of leader may have undone a raise meanwhile.
-        if (needsVersion !== undefined) checkNeededVersion(group, needsVersion)
-        return await append(group, write.bytes, ms, noteOf([{ write, checked }]))
-      })
-    }
+    if (!kv) return await open.queue.add({ write, checked }, waitMs, { origin, needsVersion })
 
     if (absorbed !== undefined && absorbed < (this.init.state()?.absorbedRevision ?? 0)) {
       throw new LeaseNotFoundError(`${member.namespace} has absorbed another group, so the id of the lease may be another holder's`)
@@ -171,7 +162,7 @@ export class MemberWrites {
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = isPromise(checking) ? await checking : checking
     if (known.commands.length === 0) return known.settle()
-    return await open.throttle.run(known, request, ms => open.entries.append(known, leaseOwner, ms, checked))
+    return await open.queue.add({ write: known, checked }, waitMs, { origin, leaseOwner })
   }
 
   /** Refuses the commands that would end the lease of another holder. */

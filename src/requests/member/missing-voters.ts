@@ -2,6 +2,7 @@ import { faultTolerance } from '../../raft/quorum.js'
 import { MAX_ADDRESSES } from '../../mesh/peers/peer-record.js'
 import { describeNode } from '../../mesh/peers/describe-node.js'
 import { peerPart } from '../protocol/group-view.js'
+import { refusedMembersText } from './old-members.js'
 import { availabilityOf } from './availability.js'
 import type { MemberParts } from './member-parts.js'
 import type { Configuration } from '../../raft/types.js'
@@ -79,6 +80,9 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
   const { access, formation, member, membership, node, options, peers } = parts
   const describe = (peer: string): string => describeNode({ peer, name: node.names.lastNameOf(peer), addresses: peers.addressesOf(peer) })
   const { missingPath, runningPeersApart } = formation
+  const mayKnow = origin === undefined || access.mayRead(origin)
+  const refused = mayKnow && (member.leader === undefined || member.leading) ? refusedMembersText(parts) : undefined
+  if (refused !== undefined) return refused
   return explainVoters({
     configuration: member.group?.status().configuration ?? { voters: [], outgoing: [] },
     unreachable: availabilityOf(parts).unreachable ?? [],
@@ -94,7 +98,7 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
       const peer = candidates.find(other => other !== voter && holdsAddressesOf(parts, other, voter))
       return peer === undefined ? undefined : peer === origin ? 'this node' : `node ${describe(peer)}`
     },
-    describe: origin === undefined || access.mayRead(origin) ? describe : undefined
+    describe: mayKnow ? describe : undefined
   })
 }
 

@@ -1,10 +1,9 @@
 import { InvalidArgumentError, NoLeaderError, UnknownOutcomeError } from '../../errors.js'
 import { Fifo } from '../../base/async/fifo.js'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { withHint } from '../../wire/index.js'
 import { RememberedEntries } from '../protocol/remembered-entries.js'
-import { ServedIds } from '../../node/member/requests/served-ids.js'
 import { idsIn, recordedOutcome } from './write-notes.js'
+import { senderOfId } from '../protocol/repeated-write.js'
 import type { NewWrite } from './write-notes.js'
 import type { WriteMemory } from '../protocol/write-memory.js'
 import type { GroupHandle } from '../../engine/index.js'
@@ -16,6 +15,31 @@ type Group = Pick<GroupHandle, 'namespace' | 'readIndex' | 'status'>
 
 /** Returns the refusal of a copy whose id cannot be checked. No member retries this class of error. */
 export const idRefusal = (why: string): Error => withHint(new InvalidArgumentError(`The id of a write was refused: ${why}`), 'no-id')
+
+const MAX_SENDERS = 4_096
+
+/**
+ * The highest id of each sender that a leader has let through in one term. Nobody else appends in that term. So this shows for nearly
+ * every write that it is new, without an index of all ids.
+ */
+class ServedIds {
+  readonly #highest = new Map<string, string>()
+
+  /** `after`: the last applied index. The entries up to it are not covered. */
+  constructor (readonly term: number, private readonly after: number) {}
+
+  get isFull (): boolean { return this.#highest.size >= MAX_SENDERS }
+
+  /** Returns true only if no settled entry has this id. */
+  isNew ({ id, after }: WriteId): boolean { return after >= this.after && this.#isHighest(id) }
+
+  add (id: string): void { if (this.#isHighest(id)) this.#highest.set(senderOfId(id), id) }
+
+  #isHighest (id: string): boolean {
+    const highest = this.#highest.get(senderOfId(id)) ?? ''
+    return id.length === highest.length ? id > highest : id.length > highest.length
+  }
+}
 
 /**
  * The ids and results of the recent writes of one group. Every member keeps them, because it may be the next leader.
@@ -30,7 +54,6 @@ export class RecentWrites {
   /** The ids of all applied entries above this index are remembered. */
   #knownAfter = 0
   #committed = 0
-  #takesIds = false
   // The collections are made on first use, because a node may have thousands of idle groups.
   /** The newest entries, which `#byId` lacks. Their notes are read only for a write that may be a repetition. */
   #unread: Fifo<RememberedEntries> | undefined
@@ -41,14 +64,10 @@ export class RecentWrites {
 
   constructor (private readonly memory: WriteMemory) {}
 
-  /** Returns an index that the group has committed, or undefined while it takes no ids. */
+  /** Returns an index that the group has committed, or undefined if this member knows none. */
   committedIn (group: Group): number | undefined {
-    if (!this.#takesIds) {
-      const { committedConfiguration, commit } = group.status()
-      this.#takesIds = commandSetOf(committedConfiguration) >= NEEDED_SETS.writeIds
-      this.noteCommitted(commit)
-    }
-    return this.#takesIds ? this.#committed : undefined
+    if (this.#committed === 0) this.noteCommitted(group.status().commit)
+    return this.#committed === 0 ? undefined : this.#committed
   }
 
   noteCommitted (index: number): void { this.#committed = Math.max(this.#committed, index) }
@@ -86,9 +105,11 @@ export class RecentWrites {
     const underWay = this.#underWay ??= new Map<string, Array<() => void> | undefined>()
     while (underWay.has(id)) await new Promise<void>(resolve => { underWay.set(id, [...underWay.get(id) ?? [], resolve]) })
     const earlier = this.#find(once)
-    if (earlier !== undefined) return outcomeIn(earlier, id, [caller, principal], group.namespace)
+    if (earlier !== undefined) return outcomeIn(earlier, id, caller, group.namespace)
     if (once.after > this.#applied && once.after > group.status().lastIndex) throw await beyondLog(group, once.after)
-    this.#checkKnown(group, once.after)
+    if (once.after < this.#knownAfter) {
+      throw idRefusal(`the leader of ${group.namespace} does not remember the writes after index ${once.after}`)
+    }
     underWay.set(id, undefined)
     try {
       return await append({ once, principal: caller, term: this.#appliedTerm })
@@ -106,13 +127,6 @@ export class RecentWrites {
     for (const entries of this.#unread?.drain() ?? []) for (const id of entries.notes().flatMap(idsIn)) byId.set(id, entries)
     return byId.get(once.id)
   }
-
-  /** Throws unless this leader knows all ids above the index `after`. */
-  #checkKnown (group: Group, after: number): void {
-    const { namespace } = group
-    if (this.committedIn(group) === undefined) throw idRefusal(`some members of ${namespace} are too old for it`)
-    if (after < this.#knownAfter) throw idRefusal(`the leader of ${namespace} does not remember the writes after index ${after}`)
-  }
 }
 
 /**
@@ -126,13 +140,12 @@ async function beyondLog (group: Group, after: number): Promise<Error> {
     : new NoLeaderError(`This member of ${namespace} was behind its group: try again`)
 }
 
-/** `callers` includes the member that has lent its rights, because an older leader records that one. */
-function outcomeIn (entries: RememberedEntries, id: string, callers: readonly string[], namespace: string): Proposed {
+function outcomeIn (entries: RememberedEntries, id: string, caller: string, namespace: string): Proposed {
   const notes = entries.notes()
   const position = notes.findIndex(note => idsIn(note).includes(id))
   const index = entries.lastIndex - (notes.length - 1 - position)
   const result = entries.resultAt(position)
-  const outcome = result === undefined ? undefined : recordedOutcome(notes[position], { index, result }, id, ...callers)
+  const outcome = result === undefined ? undefined : recordedOutcome(notes[position], { index, result }, id, caller)
   if (outcome !== undefined) return outcome
   throw withHint(new UnknownOutcomeError(`A write in ${namespace} was sent again, and the leader does not have the result of its ` +
     'first copy: it may have happened. Read the data to find out'), 'no-result')

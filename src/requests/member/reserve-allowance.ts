@@ -1,7 +1,7 @@
 import { byteString } from '../../base/bytes.js'
-import { decodeKvCommand } from '../../machine/index.js'
+import { decodeKvCommand } from '../../kv/index.js'
 import type { BookkeepingTest } from '../../api/pool-hooks.js'
-import type { KvCommand } from '../../machine/index.js'
+import type { KvCommand } from '../../kv/index.js'
 
 /** The allowance is this part of the node's reserve, but at least {@link LEAST_BYTES}. */
 const RESERVE_PART = 1 / 4

@@ -1,5 +1,5 @@
 import { LinkedSignal, pause, timeLimit } from '../../base/async/signals.js'
-import { InvalidArgumentError, messageOf, NotAuthorizedError, UnavailableError } from '../../errors.js'
+import { messageOf, NotAuthorizedError, UnavailableError } from '../../errors.js'
 import { faultTolerance } from '../../raft/quorum.js'
 import { incarnationOf, peerOf } from '../../wire/index.js'
 import { isMember } from '../protocol/group-view.js'
@@ -27,8 +27,8 @@ export async function announceStop (parts: Parts): Promise<void> {
       if (member.leader !== undefined && await tellLeader(parts, group, stopWindow.leftMs())) return
     } catch (error) {
       log('the leader has not confirmed the notice of the stop: %s', messageOf(error))
-      // The leader does not know this request, or this member.
-      if ((error instanceof InvalidArgumentError && !member.leading) || error instanceof NotAuthorizedError) return
+      // The leader does not know this member.
+      if (error instanceof NotAuthorizedError) return
     }
     await pause(clock, RETRY_MS)
   }

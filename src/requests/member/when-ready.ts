@@ -9,6 +9,7 @@ import { isMember } from '../protocol/group-view.js'
 import { reasonOf } from '../../base/failures.js'
 import { splitWarning } from '../../member/membership/split-warning.js'
 import { NOT_ADMITTED } from '../../member/context/member-state.js'
+import { refusedMembersText } from './old-members.js'
 import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../formation/index.js'
@@ -32,8 +33,8 @@ export async function whenReady (parts: MemberParts, options: WhenReadyOptions &
     signal?.throwIfAborted()
     member.checkOpen()
     if (member.state === 'removed') {
-      throw new RemovedError(`This node was removed from ${namespace} by an operator: add it again with "raftmesh member add", or call ` +
-        'joinVoter() here')
+      throw new RemovedError(`This node was removed from ${namespace} by an operator: add it again with "raftmesh member add" ` +
+        'or PUT /v1/members/{peer} on a member, or call joinVoter() here')
     }
     let why: string
     const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
@@ -53,6 +54,9 @@ export async function whenReady (parts: MemberParts, options: WhenReadyOptions &
       else if (limitMs < requestMs) why = parts.formation.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message
       else why = shortfall === undefined ? message : `${shortfall}. ${message}`
     }
+    const refused = refusedMembersText(parts)
+    // Without a leader, the other reasons would advise to start nodes that run already.
+    if (refused !== undefined && !why.includes(refused)) why = member.leader === undefined ? refused : `${why}. And ${refused}`
     if (clock.now() >= endsAt) {
       const error = new UnavailableError(`${namespace} is not ready on this node after ${Math.round(timeoutMs)} ms: ${why}`)
       throw withFacts(error, { missing: why })

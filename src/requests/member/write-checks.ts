@@ -3,7 +3,7 @@ import { TooLargeError, UnknownOutcomeError } from '../../errors.js'
 import { grantsLease, leasesGivenUp, leasesOf, rightsForCommand, withoutFutureLeases } from '../../access/kv-rights.js'
 import { LeaseRights, MAX_ATTACHED_LEASES } from '../../access/lease-rights.js'
 import { checkKvCommand } from '../../api/kv-limits.js'
-import { encodeKvCommand, isBundle, MAX_BUNDLE_BYTES } from '../../machine/index.js'
+import { encodeKvCommand, isBundle, MAX_BUNDLE_BYTES } from '../../kv/index.js'
 import { checkResults, PendingWrite } from '../protocol/pending-write.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { MemberParts } from './member-parts.js'
@@ -21,8 +21,6 @@ type Parts = Pick<MemberParts, 'access' | 'kv' | 'member' | 'node' | 'options'>
 export class WriteChecks {
   /** Whether a command may grant a lease to a peer that is no member. */
   grantsLease = false
-  /** Number of accepted commands that only give up leases of the peer itself, which needs no role. */
-  givingUp = 0
   readonly #access: Access
   readonly #isMember: boolean
   /** A peer with the right to all keys needs no look at each of them. */
@@ -60,8 +58,8 @@ export class WriteChecks {
     const givenUp = this.#holdsAll ? undefined : this.#ownLeasesGivenUp(command)
     if (givenUp === undefined && !(this.#holdsAll && isOfKeys(command))) this.#checkRole(command)
     // A release returns taken items and deletes no other key of the lease.
-    if (givenUp !== undefined && command.type === 'queue-release') this.givingUp++
-    else if (givenUp !== undefined || this.#needsLeases(command)) (this.#undecided ??= new Map()).set(pending, givenUp)
+    const isRelease = givenUp !== undefined && command.type === 'queue-release'
+    if (!isRelease && (givenUp !== undefined || this.#needsLeases(command))) (this.#undecided ??= new Map()).set(pending, givenUp)
     this.grantsLease ||= grantsLease(command)
   }
 
@@ -78,10 +76,7 @@ export class WriteChecks {
     for (const [pending, givenUp] of this.#undecided) {
       const command = pending.decoded
       try {
-        if (givenUp !== undefined && await rights.holdOnlyRecipes(leasesOf(command))) {
-          this.givingUp++
-          continue
-        }
+        if (givenUp !== undefined && await rights.holdOnlyRecipes(leasesOf(command))) continue
         if (givenUp !== undefined) this.#checkRole(command)
         if (command.type === 'session') await rights.checkOwner(command.lease)
         await rights.check(leasesOf(command), MAX_ATTACHED_LEASES)

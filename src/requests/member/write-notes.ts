@@ -68,11 +68,11 @@ export function refusalsOf ({ refused }: PendingWrite, { once: { leftOut } }: Ne
 export const idsIn = (note: string): string[] => note.split('\n').map(line => line.slice(0, line.indexOf(' ')))
 
 /** Returns the outcome of a write from the note and the result of its entry. Undefined if the write was that of another caller. */
-export function recordedOutcome (note: string, { index, result }: Proposed, id: string, ...principals: string[]): Proposed | undefined {
+export function recordedOutcome (note: string, { index, result }: Proposed, id: string, principal: string): Proposed | undefined {
   const start = note.startsWith(`${id} `) ? 0 : note.indexOf(`\n${id} `) + 1
   const [line] = note.slice(start).split('\n', 1)
   const [, caller, place, ...rest] = Buffer.from(line, 'latin1').toString().split(' ')
-  if (!principals.map(callerOf).includes(caller)) return undefined
+  if (callerOf(principal) !== caller) return undefined
   const refused = (rest.length === 0 ? [] : JSON.parse(rest.join(' ')) as Refusals)
     .flatMap(([name, message, positions]) => positions.map((position): RefusedItem => ({ position, failure: { name, message } })))
     .sort((a, b) => a.position - b.position)

@@ -3,6 +3,7 @@ import {
   UnknownNamespaceError
 } from '../../errors.js'
 import { nodeRequest } from './requests.js'
+import { shell } from '../../base/shell.js'
 import type { CommandPort, SendOptions } from './requests.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
@@ -15,8 +16,9 @@ export const takenOverError = (): MembershipError => new MembershipError('The na
 
 /** Returns the refusal of every call on a deleted namespace. */
 export function deletedError (namespace: string): NamespaceDeletedError {
-  return new NamespaceDeletedError(`${namespace} was deleted, with all its data. To use the name again, call dropData('${namespace}') on ` +
-    "each of its nodes and join it again. Or join it with bootstrap.mode 'force' on one node, and with the new clusterId on the others. " +
+  return new NamespaceDeletedError(`${namespace} was deleted, with all its data. To use the name again, call dropData('${namespace}') ` +
+    shell`or run "raftmesh drop-data ${namespace}" on each of its nodes, and join it again. ` +
+    "Or join it with bootstrap.mode 'force' (--bootstrap-mode force) on one node, and with the new clusterId (--cluster) on the others. " +
     'In a pool, just open the name again. There, this error also means that a restore or a recovery has replaced the group')
 }
 
@@ -27,7 +29,7 @@ export function mayHideDeletion (error: unknown): boolean {
 
 /**
  * Asks a peer whether it has the marker of a group. The request names no namespace and is not sealed, because a node that has erased a
- * namespace does not have its key any more. Resolves with false if the peer does not respond, or is too old to know the request.
+ * namespace does not have its key any more. Resolves with false if the peer does not respond.
  */
 export async function hasMarker (port: CommandPort, peer: PeerId, clusterId: Uint8Array, options: SendOptions): Promise<boolean> {
   const { timeoutMs, signal } = options

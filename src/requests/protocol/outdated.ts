@@ -1,6 +1,7 @@
 import { InvalidArgumentError, MembershipError } from '../../errors.js'
 import { UNDECODABLE } from '../../api/kv-limits.js'
-import { featureOf, KvCommandError, neededSet } from '../../machine/index.js'
+import { LEAST_COMMAND_SET } from '../../base/command-set.js'
+import { featureOf, KvCommandError, neededSet } from '../../kv/index.js'
 import { failureOf } from '../../wire/index.js'
 import type { PendingCommand, PendingWrite } from './pending-write.js'
 import type { Proposed } from './proposed.js'
@@ -12,25 +13,15 @@ export function outdatedError (feature: string, namespace: string, peers: readon
     `or do not respond: ${peers.join(', ')}. Upgrade and start them, or remove them`)
 }
 
-/** Begins the refusal of a request of a newer version. Older versions send this text, so it must never change. */
+/** Begins the refusal of a request of a newer version. 0.7.0 searches for this text, so it must never change. */
 export const UNKNOWN_REQUEST = 'The request holds nothing that this version knows'
 
 /** The member that has refused a write. */
 export interface Refuser { readonly namespace: string, readonly peer: PeerId | undefined }
 
-/**
- * An older member refuses a command of a newer set as invalid, and one with `needsVersion` as unknown. Returns {@link outdatedError} for
- * those refusals, and else `error`.
- */
-export function explainError (error: unknown, write: PendingWrite, refuser: Refuser, needsVersion?: number): unknown {
-  if (needsVersion !== undefined) return explainUnknown(error, 'needsVersion', refuser)
+/** A member of 0.7.0 refuses a command of a newer set as invalid. Returns {@link outdatedError} for that refusal, and else `error`. */
+export function explainError (error: unknown, write: PendingWrite, refuser: Refuser): unknown {
   return error instanceof InvalidArgumentError && !write.isBundle ? asOutdated(error.message, write.commands[0], refuser) ?? error : error
-}
-
-/** Returns {@link outdatedError} if an older member has refused a request as unknown, and else `error`. */
-export function explainUnknown (error: unknown, feature: string, { namespace, peer }: Refuser): unknown {
-  const isUnknown = error instanceof InvalidArgumentError && error.message.startsWith(UNKNOWN_REQUEST)
-  return isUnknown ? outdatedError(feature, namespace, [peer?.toString() ?? 'its leader']) : error
 }
 
 /** Like {@link explainError}, for the commands of a bundle that were refused. */
@@ -47,7 +38,8 @@ function asOutdated (message: string, command: PendingCommand | undefined, { nam
   if (command === undefined || !message.startsWith(UNDECODABLE)) return undefined
   try {
     const { decoded } = command
-    return neededSet(decoded) > 1 ? outdatedError(featureOf(decoded), namespace, [peer?.toString() ?? 'its leader']) : undefined
+    if (neededSet(decoded) <= LEAST_COMMAND_SET) return undefined
+    return outdatedError(featureOf(decoded), namespace, [peer?.toString() ?? 'its leader'])
   } catch (error) {
     // The member is right: this version cannot decode the command either.
     if (error instanceof KvCommandError) return undefined

@@ -5,7 +5,7 @@ import { decodeKvCommand } from '../../kv/definitions/kv-command.js'
 import { resultsIn, unreadableResult } from './kv-results.js'
 import { bothRefused, partition, partitionInTurns } from './refused-items.js'
 import type { Share } from '../../scheduling/scheduler.js'
-import type { KvCommand } from '../../machine/index.js'
+import type { KvCommand } from '../../kv/index.js'
 import type { Proposed } from './proposed.js'
 import type { Check, Partition, RefusedItem } from './refused-items.js'
 

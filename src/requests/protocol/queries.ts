@@ -83,7 +83,7 @@ export interface Queries {
       /** Asks for no rows. True renews the view, and false closes it. */
       readonly keepsView?: boolean | undefined
     }
-    /** `ttls` confirms that the rows have their ttls. `view` names the view of a list with several pages. Older members send neither. */
+    /** 0.7.0 expects `ttls` if it has asked for them. `view` names the view of a list with several pages, and 0.7.0 sends none. */
     answer: PageFreshness & { readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true, readonly view?: string }
   }
   /**
@@ -103,14 +103,11 @@ export interface Queries {
     asks: { readonly leases: readonly number[], readonly bare?: true, readonly claims?: readonly LeaseClaim[] }
     answer: readonly LeaseTtl[]
   }
-  /**
-   * Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. `isChecked`: all members
-   * obey `ProposeOptions.absorbed`.
-   */
-  absorbed: { asks: object, answer: { readonly revision: number, readonly isChecked: boolean } }
+  /** Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. */
+  absorbed: { asks: object, answer: { readonly revision: number } }
   leaseStatus: {
     asks: { readonly lease: number, readonly claim?: string | undefined }
-    /** `hasClaim`: the lease has the claim of the query. Older members never say so. */
+    /** `hasClaim`: the lease has the claim of the query. */
     answer: {
       readonly ttl: number, readonly remaining: number, readonly keys: readonly Uint8Array[], readonly holder?: string,
       readonly hasClaim?: true

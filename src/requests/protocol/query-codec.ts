@@ -144,17 +144,12 @@ const keepAlive: QueryCodec<'keepAlive'> = {
   }
 }
 
-/** An older member responds without the number. Its group has none, because that needs command set 12. */
 const absorbed: QueryCodec<'absorbed'> = {
   encodeRequest: () => ({ keepAlive: { leases: [], readAbsorbed: true } }),
   decodeRequest: ({ keepAlive }) => keepAlive?.readAbsorbed === true ? { type: 'absorbed' } : undefined,
-  encodeResponse: ({ revision, isChecked }) => ({
-    leaseList: { leases: [], more: false, absorbedRevision: revision, checksAbsorbed: isChecked }
-  }),
-  decodeResponse: (response, peer) => {
-    const { absorbedRevision = 0, checksAbsorbed = false } = requireField(response.leaseList, 'leases', peer)
-    return { revision: absorbedRevision, isChecked: checksAbsorbed }
-  }
+  // Without `checksAbsorbed`, 0.7.0 would ask before each write.
+  encodeResponse: ({ revision }) => ({ leaseList: { leases: [], more: false, absorbedRevision: revision, checksAbsorbed: true } }),
+  decodeResponse: (response, peer) => ({ revision: requireField(response.leaseList, 'leases', peer).absorbedRevision ?? 0 })
 }
 
 const leaseStatus: QueryCodec<'leaseStatus'> = {

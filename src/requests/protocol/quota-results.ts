@@ -1,10 +1,10 @@
 import { quotaExceeded } from '../../errors.js'
-import { decodeKvResult, isBundle } from '../../machine/index.js'
+import { decodeKvResult, isBundle } from '../../kv/index.js'
 import { encodeKvRefused } from '../../kv/definitions/kv-result.js'
 import { checkResults } from './pending-write.js'
 import type { Proposed } from './proposed.js'
 import type { QuotaStatus } from '../../api/api.js'
-import type { QuotaRecord } from '../../machine/index.js'
+import type { QuotaRecord } from '../../kv/index.js'
 
 /** The first bytes of the result of a command that the quota has refused. */
 const REFUSED = Buffer.from(encodeKvRefused('quota-exceeded'))

@@ -4,7 +4,6 @@ import {
 import { bounded, Deadlines } from '../../base/async/signals.js'
 import { holdsWrites, isTransient, reasonOf } from '../../base/failures.js'
 import { hasHint, RequestLostError } from '../../wire/index.js'
-import { UNKNOWN_REQUEST } from './outdated.js'
 import { lostResponse, PeerLeftError } from './retry.js'
 import { WriteOrder } from './write-order.js'
 import type { OrderedWrite } from './write-order.js'
@@ -162,5 +161,5 @@ export class RepeatedWrite implements OrderedWrite {
 }
 
 function refusesId (error: unknown): boolean {
-  return error instanceof InvalidArgumentError && (hasHint(error, 'no-id') || error.message.startsWith(UNKNOWN_REQUEST))
+  return error instanceof InvalidArgumentError && hasHint(error, 'no-id')
 }

@@ -139,7 +139,6 @@ function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: Ret
   const outcome = write ? ', nothing was written' : ''
   const tried = peers === '' ? '' : ` (tried ${peers})`
   const reason = reasonOf(last) + tried
-  // Older nodes search for this wording.
   const error = endOf(last, `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${reason}`, write)
   return withFacts(error, { ...factsOf(error), reason })
 }

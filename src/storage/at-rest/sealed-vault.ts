@@ -289,7 +289,7 @@ export async function refuseSealed (store: OrderedStore, namespace: string, keys
   const { epochs } = decodeStored(namespace, 'the record of its encryption', () => decodeEpochs(keys.epochs, stored))
   throw new EncryptionKeyError(
     `The data of ${namespace} on this node is encrypted with key ${idsOf(epochs)}, but no key was given: ` +
-    'join with that key as encryptionKey, and with encryptAtRest')
+    'pass that key with --key-file FILE, or join with that key as encryptionKey, and with encryptAtRest')
 }
 
 async function recordOf (store: OrderedStore, namespace: string, keys: KeyLayout): Promise<Uint8Array | undefined> {
@@ -316,7 +316,8 @@ function openEpochs (init: SealedVaultOptions, stored: Uint8Array): { epochs: Ep
   if (missing.length > 0) {
     throw new EncryptionKeyError(
       `The data of ${namespace} on this node is encrypted with key ${idsOf(missing)}, but the key ring has only ${ring.ids}: ` +
-      'add that key to encryptionKey again, after the current one. You can remove it when "raftmesh ready" or ready() has succeeded here')
+      'add that key to encryptionKey (--key-file) again, after the current one. ' +
+      'You can remove it when "raftmesh ready" or ready() has succeeded here')
   }
   const epochs = record.epochs.map(epoch => openEpoch(init, epoch))
   if (!isTagged(keys.epochs, record, epochs[epochs.length - 1])) {

@@ -13,6 +13,7 @@ import { Slots } from './slots.js'
 import { Snapshots } from './snapshots.js'
 import { NOT_ENCRYPTED, plainVault } from '../vault.js'
 import { silentLog } from '../../base/log.js'
+import { shell } from '../../base/shell.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { LogContents } from './record-log.js'
 import type { HardStateRecord } from './records.js'
@@ -329,7 +330,8 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
       if (await firstKey(this.#store, prefixRange(prefix)) !== undefined) return error
     }
     return new EncryptionKeyError(`${error.message}. This node has only waited for a group so far, and has no log of ${namespace}. ` +
-      `If the earlier key was a mistake, call dropData('${namespace}') on this node, and join again`, { cause: error })
+      `If the earlier key was a mistake, call dropData('${namespace}') ` +
+      shell`or run "raftmesh drop-data ${namespace} --yes" on this node, and join again`, { cause: error })
   }
 
   async #openSetAside (slots: Slots, { keys: ring, log = silentLog }: GroupStorageOptions): Promise<void> {

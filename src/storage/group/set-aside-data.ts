@@ -89,7 +89,7 @@ export class SetAsideData {
   }
 
   async close (): Promise<void> {
-    this.#closing.abort(new ClosedError(`${this.#init.namespace} is closed on this node: join it again`))
+    this.#closing.abort(new ClosedError(`${this.#init.namespace} is closed on this node: join it again, or use another node`))
     await this.#turn
     for (const vault of this.#vaults.values()) await vault.close()
   }

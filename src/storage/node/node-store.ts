@@ -100,17 +100,9 @@ export class NodeStore implements AsyncDisposable {
 
   /** Datastore for libp2p: identity, peer store and DHT. It can't sync, so Raft stores nothing in it. */
   readonly datastore: OrderedDatastore
-  /**
-   * Store for raftmesh's own data. Not for programs.
-   *
-   * @internal
-   */
+  /** @internal Store for raftmesh's own data. */
   readonly store: JournaledStore
-  /**
-   * The LevelDB database below both stores. Not for programs.
-   *
-   * @internal
-   */
+  /** @internal The LevelDB database below both stores. */
   readonly level: RootLevel
   readonly #lock: DirectoryLock
   readonly #lossCheck: LossCheck
@@ -131,7 +123,11 @@ export class NodeStore implements AsyncDisposable {
     this.#lock = lock
   }
 
-  /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
+  /**
+   * `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store.
+   *
+   * @internal
+   */
   static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
     options.signal?.throwIfAborted()
     const given = resolve(dataPath(dataDir))
@@ -181,7 +177,7 @@ export class NodeStore implements AsyncDisposable {
 
   /**
    * Binds the directory to a peer id the first time, and refuses any other id from then on. A node that started with another node's log and
-   * vote would vote twice. Not for programs.
+   * vote would vote twice.
    *
    * @throws StoreIdentityError
    * @internal
@@ -199,7 +195,6 @@ export class NodeStore implements AsyncDisposable {
 
   /**
    * Checks that the files of the store still exist. If they are `lost`, the store fails. A store that is closed counts as `whole`.
-   * Not for programs.
    *
    * @internal
    */
@@ -210,7 +205,7 @@ export class NodeStore implements AsyncDisposable {
     return state.is
   }
 
-  /** Makes a node that wants this directory wait for up to `withinMs`, because this one shuts down. Further calls do nothing. */
+  /** @internal Makes a node that wants this directory wait for up to `withinMs`, while this one stops. Only the first call counts. */
   [ANNOUNCE_STOP] (withinMs: number): void {
     // Without the mark, as on a full disk, the next node is refused until this one has stopped.
     if (this.#closing === undefined) this.#announced ??= writeStoppingMark(this.dataDir, withinMs).catch(() => {})

@@ -1,5 +1,4 @@
 import { raceSignal } from 'race-signal'
-import { defer } from '../../base/async/deferred.js'
 
 /** Old files that open reads keep on the disk: their size, and the namespaces that are being read. */
 export interface HeldFiles { readonly bytes: number, readonly namespaces: string[] }
@@ -15,7 +14,7 @@ export class OpenReads {
 
   /** Registers a read. Returns a function to call when the read has ended. */
   begin (start?: Uint8Array): () => void {
-    const { promise: ended, resolve } = defer()
+    const { promise: ended, resolve } = Promise.withResolvers<void>()
     this.#open.set(ended, start)
     return () => {
       this.#open.delete(ended)

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto'
 import { raceSignal } from 'race-signal'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { systemClock } from '../../base/async/clock.js'
-import { defer } from '../../base/async/deferred.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { ClosedError, UnknownNamespaceError, asError } from '../../errors.js'
 import { CommandConnection } from './command-connection.js'
@@ -165,7 +164,7 @@ export class CommandConnections implements AsyncDisposable {
     using limit = this.#openingLimit()
     const stream = await via.newStream(COMMAND_PROTOCOL, this.#streamOptions(limit))
     // A peer with too many streams resets this one only now.
-    const { promise: accepted, resolve, reject } = defer()
+    const { promise: accepted, resolve, reject } = Promise.withResolvers<void>()
     const onClose = (): void => { reject(new ClosedError(`${peer} has refused a second command stream`)) }
     const connection = this.#createConnection(stream, peer, { onAccepted: resolve, onClose })
     try {

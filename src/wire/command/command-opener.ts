@@ -34,7 +34,7 @@ export function unsealedRequest (self: string, namespace: string, ring: KeyRing)
     reason: 'in clear',
     error: new EncryptionKeyError(
       `${namespace} is sealed with key ${ring.current.id} on peer ${self}, but the request was not sealed: ` +
-      'give join() or client() the namespace\'s encryptionKey')
+      "pass the namespace's key (encryptionKey, --key-file FILE or RAFTMESH_KEY_FILE)")
   }
 }
 
@@ -64,14 +64,14 @@ export function openCommands (
     }
     const error = new EncryptionKeyError(
       `${namespace} is not sealed on peer ${self}, but the request was sealed with key ${keyId}: ` +
-      'give that node the namespace\'s encryptionKey, or give none to this one')
+      "give that node the namespace's key, or give none to this one (encryptionKey, --key-file FILE or RAFTMESH_KEY_FILE)")
     return { reason: 'no key', error }
   }
   const key = ring.get(keyId)
   if (key === undefined) {
     const error = new EncryptionKeyError(
       `${namespace} is sealed with key ${ring.current.id} on peer ${self}, but the request was sealed with key ${keyId}: ` +
-      'give join() or client() the namespace\'s encryptionKey')
+      "pass the namespace's key (encryptionKey, --key-file FILE or RAFTMESH_KEY_FILE)")
     return { reason: 'other key', error }
   }
   if (seal === undefined) throw new MalformedFrameError('the peer sent a sealed box, but no salt in its hello')

@@ -22,7 +22,7 @@ export class CommandSeal {
   constructor (init: Omit<StreamSealInit, 'use'>) { this.#stream = new StreamSeal({ ...init, use: 'commands' }) }
 
   box (namespace: string, key: EncryptionKey, commands: Commands): SealedCommands {
-    const { keyId, sequence, sealed } = this.#stream.seal(namespace, key, encodeFrame(CommandFrame.codec(), commands))
+    const { keyId, sequence, sealed } = this.#stream.seal(namespace, key, encodeFrame(CommandFrame, commands))
     return { namespace, keyId, sequence, sealed }
   }
 
@@ -64,7 +64,7 @@ export class CommandFrameBuilder {
   build (
     seal: CommandSeal | undefined, refusals: Sealed['refusals'], onBox?: (box: SealedCommands, part: SealedPart) => void
   ): Uint8Array {
-    if (this.#sealed.size === 0 && refusals.length === 0) return encodeFrame(CommandFrame.codec(), this.#unsealed)
+    if (this.#sealed.size === 0 && refusals.length === 0) return encodeFrame(CommandFrame, this.#unsealed)
     const boxes: SealedCommands[] = []
     for (const [namespace, parts] of this.#sealed) {
       for (const part of parts) {
@@ -75,7 +75,7 @@ export class CommandFrameBuilder {
       }
     }
     const { requests, responses, cancels } = this.#unsealed
-    const frame = encodeFrame(CommandFrame.codec(), { requests, responses, cancels, sealed: { boxes, refusals } })
+    const frame = encodeFrame(CommandFrame, { requests, responses, cancels, sealed: { boxes, refusals } })
     releaseBoxes()
     return frame
   }

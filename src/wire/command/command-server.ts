@@ -29,12 +29,14 @@ export interface CommandServerOptions extends Omit<CommandOptions, 'dialTimeoutM
   keys?: NamespaceKeys
   /** Limits the memory for incomplete frames. Shared by everything on this node that reads streams of peers. */
   partial?: PartialFrames
+  /** Called for each stream whose hello shows that the peer runs raftmesh, and no other client of the protocol. */
+  onRaftmesh?: (connection: Connection) => void
 }
 
 /**
  * Streams and requests in progress now, and counters since the start. They help to debug raftmesh, and are not for programs.
  *
- * @internal
+ * @hidden
  */
 export interface CommandServerStats {
   readonly streams: number
@@ -150,6 +152,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
       keys: this.options.keys ?? noKeys,
       isRemote: isRemote(connection),
       namespace,
+      onRaftmesh: () => { this.options.onRaftmesh?.(connection) },
       onSealRejected: ({ reason, error }) => {
         this.#counters.sealRefused++
         const held = this.#limit.pass(`${reason} ${peer}`)

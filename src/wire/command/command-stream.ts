@@ -54,6 +54,7 @@ export interface CommandStreamInit {
   readonly isRemote?: boolean
   /** The namespace of the stream's protocol, if the protocol serves only one. */
   readonly namespace?: string
+  readonly onRaftmesh?: () => void
   /** Called when requests were refused because they were not sealed with the right key. */
   readonly onSealRejected: (wrong: SealRejection) => void
   readonly handle: (request: Request, context: RequestContext) => Promise<Omit<Response, 'id'>>
@@ -66,6 +67,8 @@ export interface CommandStreamInit {
 type Item = { readonly response: Response, readonly envelope: Envelope | undefined } | { readonly refusal: BoxRefusal }
 
 const HELLO_TIMEOUT_MS = 10_000
+/** The minor version that other clients of the documented protocol name. */
+const DOCUMENTED_MINOR = 4
 
 /** The server's end of one command stream. All responses of a turn leave in one send. */
 export class CommandStream {
@@ -124,6 +127,7 @@ export class CommandStream {
       }
       this.#helloReceived = true
       this.#helloTimer.cancel()
+      if ((frame.hello?.minor ?? 0) > DOCUMENTED_MINOR) this.init.onRaftmesh?.()
     }
     this.#serve(frame, undefined)
     for (const box of frame.sealed?.boxes ?? []) this.#onBox(box)

@@ -2,10 +2,11 @@ import {
   BusyError, deletedOnWire, DiskFullError, factsOf, isError, MalformedFrameError, NamespaceDeletedError, NotLeaderError,
   ProtocolVersionError, QuotaExceededError, RaftMeshError, SHORT_OF_SPACE, TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
-import { checkedInteger, decoding } from '../stream/checks.js'
+import { checkedInteger } from '../stream/checks.js'
 import { checkLists } from '../stream/list-budget.js'
 import { CommandFrame } from './pb/command.js'
 import { checkKeyId, checkSalt } from '../stream/stream-seal.js'
+import { decodeFrame } from '../stream/reader.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, LeaseClaims, Refused, Request, Response, Row, WriteId } from './pb/command.js'
@@ -38,7 +39,7 @@ const limits = {
   requests: MAX_ITEMS,
   responses: MAX_ITEMS,
   cancels: MAX_ITEMS,
-  sealed$: { boxes: MAX_ITEMS, refusals: MAX_ITEMS },
+  sealed: { boxes: MAX_ITEMS, refusals: MAX_ITEMS },
   requests$: {
     changeMembers: { changes: 1_024 },
     getMany: { keys: MAX_READ_KEYS },
@@ -97,7 +98,7 @@ const SMALL_BYTES = 64 * 1024
 /** Decodes and checks a frame. Its `bytes` fields are views of `bytes`. Throws MalformedFrameError. */
 export function decodeCommandFrame (bytes: Uint8Array): CommandFrame {
   if (bytes.length > SMALL_BYTES) checkLists(bytes, COMMAND_LISTS, MAX_ELEMENTS)
-  const frame = decoding('a command frame', () => CommandFrame.decode(bytes, { limits }))
+  const frame = decodeFrame('a command frame', CommandFrame, bytes, limits)
   for (const r of frame.requests) {
     checkedInteger(r.id, 'id of a request', 1)
     if (r.proposeOnce === undefined) continue
@@ -122,7 +123,7 @@ function checkBox ({ keyId, sequence }: { keyId: Uint8Array, sequence: number })
 }
 
 export function encodeCommandHello (major = COMMAND_MAJOR, minor = COMMAND_MINOR, salt?: Uint8Array): Uint8Array {
-  return encodeFrame(CommandFrame.codec(), { requests: [], responses: [], cancels: [], hello: { major, minor, salt } })
+  return encodeFrame(CommandFrame, { requests: [], responses: [], cancels: [], hello: { major, minor, salt } })
 }
 
 /**

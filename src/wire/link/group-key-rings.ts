@@ -1,4 +1,4 @@
-import { hex } from '../../base/bytes.js'
+import { byteString, hex } from '../../base/bytes.js'
 import { InvalidArgumentError } from '../../errors.js'
 import type { KeyRing } from '../../crypto/index.js'
 
@@ -25,7 +25,7 @@ export class GroupKeyRings {
   open (clusterId: Uint8Array, { namespace, keys, isLocalOnly }: Omit<HostedGroup, 'clusterId'>): void {
     this.checkFree(clusterId, namespace)
     this.close(clusterId)
-    this.#groups.set(nameOf(clusterId), { clusterId, namespace, keys, isLocalOnly })
+    this.#groups.set(byteString(clusterId), { clusterId, namespace, keys, isLocalOnly })
     if (isLocalOnly === true) this.#localCount++
     if (keys !== undefined) this.#sealedCount++
   }
@@ -38,13 +38,13 @@ export class GroupKeyRings {
   }
 
   close (clusterId: Uint8Array): void {
-    const name = nameOf(clusterId)
+    const name = byteString(clusterId)
     if (this.#groups.get(name)?.keys !== undefined) this.#sealedCount--
     if (this.#groups.get(name)?.isLocalOnly === true) this.#localCount--
     this.#groups.delete(name)
   }
 
-  hosted (clusterId: Uint8Array): HostedGroup | undefined { return this.#groups.get(nameOf(clusterId)) }
+  hosted (clusterId: Uint8Array): HostedGroup | undefined { return this.#groups.get(byteString(clusterId)) }
 
   /** Returns a group that serves only this machine. Undefined for all others. */
   localOnly (clusterId: Uint8Array): HostedGroup | undefined {
@@ -64,7 +64,3 @@ export class GroupKeyRings {
 }
 
 export function isSealed (group: HostedGroup): group is SealedGroup { return group.keys !== undefined }
-
-function nameOf (clusterId: Uint8Array): string {
-  return Buffer.from(clusterId.buffer, clusterId.byteOffset, clusterId.byteLength).toString('latin1')
-}

@@ -4,6 +4,7 @@ import { checkedIncarnation, incarnationOf, memberId } from './member-id.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { checkKeyId, checkSalt, releaseBoxes } from '../stream/stream-seal.js'
 import { LinkFrame } from './pb/transport.js'
+import { decodeFrame } from '../stream/reader.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { Offer, SealedBox } from './pb/transport.js'
 import type { SnapshotOffer } from './types.js'
@@ -15,6 +16,8 @@ import type { SnapshotChunk } from '../../storage/types.js'
  */
 export const MAJOR = 1
 export const MINOR = 4
+/** The minor version of 0.7.0. Older peers are refused, because they may not know the command set that a leader requires. */
+export const LEAST_MINOR = 4
 
 /**
  * The content of a stream: appends go on `log`, all other Raft messages on `control`, and each snapshot on a `snapshot` stream of its own.
@@ -36,29 +39,29 @@ export const MAX_CHUNKS = 1 << 24
 export interface Batch { readonly clusterId: Uint8Array, readonly body: Uint8Array }
 
 export function encodeHello (lane: Lane, major = MAJOR, minor = MINOR, salt?: Uint8Array): Uint8Array {
-  return encodeFrame(LinkFrame.codec(), { batches: [], hello: { major, minor, lane: lanes.indexOf(lane) + 1, salt } })
+  return encodeFrame(LinkFrame, { batches: [], hello: { major, minor, lane: lanes.indexOf(lane) + 1, salt } })
 }
 
 /** The boxes must not be used afterwards. */
 export function encodeBatches (batches: readonly Batch[], boxes: readonly SealedBox[] = []): Uint8Array {
   const sealed = boxes.length > 0 ? { boxes: boxes as SealedBox[] } : undefined
-  const frame = encodeFrame(LinkFrame.codec(), { batches: batches as Batch[], sealed })
+  const frame = encodeFrame(LinkFrame, { batches: batches as Batch[], sealed })
   if (sealed !== undefined) releaseBoxes()
   return frame
 }
 
 export function encodePing (holding: boolean): Uint8Array {
-  return encodeFrame(LinkFrame.codec(), { batches: [], ping: { holding } })
+  return encodeFrame(LinkFrame, { batches: [], ping: { holding } })
 }
 
 export function encodeRefusal (code: string, message: string): Uint8Array {
-  return encodeFrame(LinkFrame.codec(), { batches: [], refusal: { code, message: message.slice(0, 512) } })
+  return encodeFrame(LinkFrame, { batches: [], refusal: { code, message: message.slice(0, 512) } })
 }
 
 export function encodeOffer (offer: SnapshotOffer): Uint8Array {
   const { manifest } = offer
   const { meta } = manifest
-  return encodeFrame(LinkFrame.codec(), {
+  return encodeFrame(LinkFrame, {
     batches: [],
     offer: {
       clusterId: offer.clusterId, fromIncarnation: incarnationOf(offer.from), toIncarnation: incarnationOf(offer.to), term: offer.term,
@@ -71,16 +74,17 @@ export function encodeOffer (offer: SnapshotOffer): Uint8Array {
 }
 
 export function encodeAccept (next: number, window?: number): Uint8Array {
-  return encodeFrame(LinkFrame.codec(), { batches: [], accept: { next, window } })
+  return encodeFrame(LinkFrame, { batches: [], accept: { next, window } })
 }
-export function encodeChunk (chunk: SnapshotChunk): Uint8Array { return encodeFrame(LinkFrame.codec(), { batches: [], chunk }) }
-export function encodeAck (next: number): Uint8Array { return encodeFrame(LinkFrame.codec(), { batches: [], ack: { next } }) }
-export function encodeDone (): Uint8Array { return encodeFrame(LinkFrame.codec(), { batches: [], done: {} }) }
+export function encodeChunk (chunk: SnapshotChunk): Uint8Array { return encodeFrame(LinkFrame, { batches: [], chunk }) }
+export function encodeAck (next: number): Uint8Array { return encodeFrame(LinkFrame, { batches: [], ack: { next } }) }
+export function encodeDone (): Uint8Array { return encodeFrame(LinkFrame, { batches: [], done: {} }) }
+
+const LIMITS = { batches: MAX_BATCHES, sealed: { boxes: MAX_BATCHES } }
 
 /** Decodes and checks a frame. Its bodies and chunks are views of `bytes`. Throws MalformedFrameError. */
 export function decodeLinkFrame (bytes: Uint8Array): LinkFrame {
-  const limits = { batches: MAX_BATCHES, sealed$: { boxes: MAX_BATCHES } }
-  const frame = decoding('a link frame', () => LinkFrame.decode(bytes, { limits }))
+  const frame = decodeFrame('a link frame', LinkFrame, bytes, LIMITS)
   for (const b of frame.batches) checkClusterId(b.clusterId)
   if (frame.sealed !== undefined) for (const b of frame.sealed.boxes) checkBox(b)
   return frame

@@ -80,7 +80,6 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
       timings: {
         livenessMs,
         deadMs,
-        abandonMs: options.abandonMs ?? 5 * deadMs,
         dialTimeoutMs: options.dialTimeoutMs ?? 10_000,
         redialMinMs: options.redialMinMs ?? 50,
         redialMaxMs: options.redialMaxMs ?? 5_000
@@ -95,7 +94,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
       salt,
       connections: peer => this.#connections(peer),
       dial: async (peer, signal) => this.components.connectionManager.openConnection(peer, { signal }),
-      dialAnother: async (peer, signal) => this.components.connectionManager.openAnother?.(peer, { signal }),
+      checkSilent: options.checkSilent,
       schedule: lane => { this.#schedule(lane) },
       onReply: (link, lane, frame) => { this.#onReply(link, lane, frame) },
       onUp: peer => {
@@ -195,6 +194,11 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
 
   isUp (peer: string): boolean {
     return this.#links.get(peer)?.up === true
+  }
+
+  isTooOld (peer: string): boolean {
+    const link = this.#links.get(peer)
+    return link !== undefined && this.#inbound.tooOld.has(link)
   }
 
   downSince (peer: string): number | undefined { return this.#links.get(peer)?.downSince }

@@ -1,7 +1,7 @@
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Scheduler } from '../../scheduling/scheduler.js'
-import type { ComponentLogger, Libp2pEvents, PeerId, PeerStore, TypedEventTarget } from '@libp2p/interface'
+import type { ComponentLogger, Connection, Libp2pEvents, PeerId, PeerStore, TypedEventTarget } from '@libp2p/interface'
 import type { Registrar } from '@libp2p/interface-internal'
 import type { Dialer } from '../stream/dialer.js'
 
@@ -20,8 +20,11 @@ export interface LinkOptions {
   livenessMs?: number
   /** Time without traffic from a peer after which it counts as down. Default 4 × `livenessMs`. */
   deadMs?: number
-  /** Time without traffic from a peer after which its connection is closed and dialled again. Default 5 × `deadMs`. */
-  abandonMs?: number
+  /**
+   * Closes the connections to a peer that is down if it stays silent. With `redials`, it does so as soon as a new dial succeeds.
+   * Resolves with whether it has closed them. Default: they stay open.
+   */
+  checkSilent?: ((connections: Connection[], isSilent: () => boolean, redials: boolean) => Promise<boolean>) | undefined
   /** Time limit for one attempt to dial a peer and open the lanes. Default 10,000 ms. */
   dialTimeoutMs?: number
   /** First pause after a failed attempt. It doubles with each failure, and is shortened at random. Default 50 ms. */

@@ -44,13 +44,13 @@ export class LinkSeal {
     const id = keyName(box.keyId)
     if (!isSealed(group)) {
       const text = `dropped messages of ${this.peer} for ${group.namespace}, which are sealed with key ${id}: ` +
-        'this node has no key for that namespace, give join() the namespace\'s encryptionKey'
+        'this node has no key for that namespace, give it the namespace\'s key (encryptionKey, or --key-file FILE)'
       return { reason: 'no key', text }
     }
     const key = group.keys.get(id)
     if (key === undefined) {
       const text = `dropped messages of ${this.peer} for ${group.namespace}, which are sealed with key ${id}: ` +
-        `this node has key ${group.keys.ids}, give join() the namespace's encryptionKey`
+        `this node has key ${group.keys.ids}, give it the namespace's key (encryptionKey, or --key-file FILE)`
       return { reason: 'other key', text }
     }
     const frame = decodeLinkFrame(this.#decrypt(group, key, box))
@@ -80,6 +80,6 @@ export class LinkSeal {
 /** Returns why an unsealed frame is dropped that belongs to a group with keys. */
 export function unsealedFrame (peer: string, { namespace, keys }: SealedGroup): DroppedBox & { text: string } {
   const text = `dropped messages of ${peer} for ${namespace}, which are not sealed: ` +
-    `this node uses key ${keys.current.id}, give join() on that node the namespace's encryptionKey`
+    `this node uses key ${keys.current.id}, give that node the namespace's key (encryptionKey, or --key-file FILE)`
   return { reason: 'in clear', text }
 }

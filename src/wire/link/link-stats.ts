@@ -1,7 +1,7 @@
 /**
  * Counters since the start, over all links. They help to debug raftmesh, and are not for programs.
  *
- * @internal
+ * @hidden
  */
 export interface LinkCounters {
   /** Number of sends. Each contains one frame or more. */

@@ -7,6 +7,7 @@ import type { FramedStream } from '../stream/framed-stream.js'
 import type { GroupKeyRings } from './group-key-rings.js'
 import type { Lane } from './link-frames.js'
 import type { LinkCounters } from './link-stats.js'
+import type { LinkOptions } from './link-options.js'
 import type { GroupFrame } from './types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Scheduler } from '../../scheduling/scheduler.js'
@@ -15,7 +16,6 @@ import type { Connection, PeerId } from '@libp2p/interface'
 export interface LinkTimings {
   readonly livenessMs: number
   readonly deadMs: number
-  readonly abandonMs: number
   readonly dialTimeoutMs: number
   readonly redialMinMs: number
   readonly redialMaxMs: number
@@ -40,8 +40,7 @@ export interface LinkHost {
   /** Returns the open connections to the peer that lanes may use, the best first. */
   connections: (peer: PeerId) => Connection[]
   dial: (peer: PeerId, signal: AbortSignal) => Promise<Connection>
-  /** Opens one more connection to the peer. Resolves with undefined if the dialer cannot do that. */
-  dialAnother: (peer: PeerId, signal: AbortSignal) => Promise<Connection | undefined>
+  readonly checkSilent?: LinkOptions['checkSilent']
   /** Flushes this lane at the end of the turn. */
   schedule: (lane: OutLane) => void
   /** Handles a frame that the peer sent on one of this node's lanes. */
@@ -88,8 +87,8 @@ export class Link {
   /** Set while this node is dialling. Called if a connection from the peer arrives first. */
   #onConnectionArrived: ((connection: Connection) => void) | undefined
   #retry: Timer | undefined
-  /** Set while this node looks for a path in place of a silent relay. */
-  #detour: AbortController | undefined
+  /** Whether the connections to the silent peer are being checked. */
+  #isChecking = false
 
   constructor (readonly peer: string, readonly peerId: PeerId, private readonly host: LinkHost) {
     this.#backoff = new Backoff({ minMs: host.timings.redialMinMs, maxMs: host.timings.redialMaxMs }, host.random)
@@ -221,50 +220,39 @@ export class Link {
       const heard = this.#heardAt
       this.#down(`nothing heard for ${Math.round(now - (this.#heardAt ?? 0))} ms`)
       this.#attachedAt = Math.max(this.#attachedAt, heard ?? 0)
-      if (this.#isRelayed) this.#bypassRelay()
     }
-    const silentMs = now - Math.max(this.#attachedAt, this.#heardAt ?? 0)
-    if (!this.#isUp && this.control.attached && silentMs > timings.abandonMs) this.#abortSilentConnections()
+    this.#checkConnections()
   }
 
   async close (): Promise<void> {
     if (this.#closed) return
     this.#closed = true
     this.#retry?.cancel()
-    for (const dial of [this.#attempt, this.#detour]) dial?.abort(new Error('the link is closing'))
+    this.#attempt?.abort(new Error('the link is closing'))
     this.#down('the link is closed')
     const inbound = [...this.#inbound.values()]
     this.#inbound.clear()
     await Promise.all([this.control.close(), this.log.close(), ...inbound.map(async i => i.framed.close())])
   }
 
-  /** Closes the connections to a silent peer. After a pulled cable or a partition, TCP itself would keep retrying for minutes. */
-  #abortSilentConnections (): void {
-    this.host.counters.abandoned++
-    this.host.warn(`abandon ${this.peer}`,
-      `${this.peer} has sent nothing for ${this.host.timings.abandonMs} ms: closing the connection and dialling again`)
-    // Close every connection that a lane uses. If both sides dialled, there may be two. A newer connection without a lane may still work.
-    for (const connection of this.#usedConnections()) connection?.abort(new Error('the peer is silent'))
+  /** Has the connections to a silent peer closed in time. After a pulled cable or a partition, TCP would keep retrying for minutes. */
+  #checkConnections (): void {
+    const { checkSilent, counters, warn } = this.host
+    if (this.#isChecking || checkSilent === undefined || !this.#isSilent()) return
+    this.#isChecking = true
+    // If both sides dialled, lanes may use two connections. A newer one without a lane may still work.
+    const used = new Set([this.control, this.log, ...this.#inbound.values()].flatMap(({ connection }) => connection ?? []))
+    // If another path leads to a relayed peer, the relay is at fault, and the link need not wait any longer.
+    void checkSilent([...used], this.#isSilent, this.#isRelayed).then(hasClosed => {
+      this.#isChecking = false
+      if (!hasClosed) return
+      counters.abandoned++
+      warn(`abandon ${this.peer}`, `${this.peer} stays silent: closed the connection, and dialling again`)
+    })
   }
 
-  #usedConnections (): Set<Connection | undefined> {
-    return new Set([this.control.connection, this.log.connection, ...[...this.#inbound.values()].map(i => i.connection)])
-  }
-
-  /** Dials a silent peer on another path. If that works, the relay is at fault and not the peer, and the link need not wait any longer. */
-  #bypassRelay (): void {
-    if (this.#detour !== undefined) return
-    const { signal } = this.#detour = new AbortController()
-    const silent = this.#usedConnections()
-    void this.host.dialAnother(this.peerId, signal)
-      .then(another => {
-        if (another === undefined || this.#isUp) return
-        for (const connection of silent) if (connection?.direct === false) connection.abort(new Error('the relay is silent'))
-      }, (err: unknown) => {
-        if (!this.#closed) this.host.warn(`connect ${this.peer}`, `no other path leads to ${this.peer}: ${asError(err).message}`)
-      })
-      .finally(() => { this.#detour = undefined })
-  }
+  readonly #isSilent = (): boolean => !this.#closed && !this.#isUp && this.control.attached &&
+    this.host.clock.now() - Math.max(this.#attachedAt, this.#heardAt ?? 0) > this.host.timings.deadMs
 
   #createLane (lane: Lane, maxQueueBytes: number): OutLane {
     const out: OutLane = new OutLane(lane, {

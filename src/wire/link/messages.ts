@@ -5,6 +5,7 @@ import { blockHeader, decodeBlock, encodeBlock } from '../../raft/block.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { incarnationOf, receivedMemberId } from './member-id.js'
 import { GroupMessages } from './pb/transport.js'
+import { decodeFrame } from '../stream/reader.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { RaftMessage } from './pb/transport.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
@@ -64,7 +65,7 @@ export function encodeGroupMessages (
   from: MemberId, to: MemberId, messages: readonly Message[], into?: Uint8Array, fingerprint?: Fingerprint
 ): Uint8Array {
   blocks.clear()
-  return encodeFrame(GroupMessages.codec(), {
+  return encodeFrame(GroupMessages, {
     fromIncarnation: incarnationOf(from),
     toIncarnation: incarnationOf(to),
     messages: messages.map(toWire),
@@ -156,7 +157,7 @@ export interface DecodedGroup {
 export function decodeGroupMessages (
   body: Uint8Array, fromPeer: string, toPeer: string, budget: EntryBudget = { entries: MAX_FRAME_ENTRIES }
 ): DecodedGroup {
-  const wire = decoding('a group\'s messages', () => GroupMessages.decode(body, { limits: { messages: MAX_GROUP_MESSAGES } }))
+  const wire = decodeFrame('a group\'s messages', GroupMessages, body, { messages: MAX_GROUP_MESSAGES })
   const from = receivedMemberId(fromPeer, wire.fromIncarnation)
   const to = receivedMemberId(toPeer, wire.toIncarnation)
   const messages: Message[] = []

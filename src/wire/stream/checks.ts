@@ -5,10 +5,12 @@ export function decoding<T> (what: string, decode: () => T): T {
   try {
     return decode()
   } catch (err) {
-    if (err instanceof MalformedFrameError) throw err
-    throw new MalformedFrameError(`cannot read ${what}: ${isError(err) ? err.message : String(err)}`, { cause: err })
+    throw err instanceof MalformedFrameError ? err : unreadable(what, err)
   }
 }
+
+export const unreadable = (what: string, cause: unknown): MalformedFrameError =>
+  new MalformedFrameError(`cannot read ${what}: ${isError(cause) ? cause.message : String(cause)}`, { cause })
 
 /**
  * Returns `value` if it is a safe integer of at least `least`. protons reads 64-bit fields as doubles, which cannot

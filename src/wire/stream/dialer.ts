@@ -8,8 +8,6 @@ export interface Dialer {
   readonly getConnections: (peer: PeerId) => Connection[]
   /** Connects to a peer, unless it is connected already. */
   readonly openConnection: (peer: PeerId, options?: OpenOptions) => Promise<Connection>
-  /** Opens a new connection to a peer that is connected already. Resolves with one from the peer, if that comes first. */
-  readonly openAnother?: (peer: PeerId, options?: OpenOptions) => Promise<Connection>
   /** Opens a stream, and connects to the peer first if necessary. */
   readonly openStream: (peer: PeerId, protocol: string, options?: OpenOptions) => Promise<Stream>
 }

@@ -1,6 +1,8 @@
 import { free } from '../../base/memory/free.js'
 import { MAX_VARINT_BYTES, varintSize, writeVarint } from '../../base/varint.js'
-import type { Codec, Writer } from 'protons-runtime'
+
+/** A message type of the generated code. */
+export interface Writable<T> { write: (message: T, writer: FrameWriter) => void }
 
 /**
  * Encodes a message with its generated code into one buffer.
@@ -14,16 +16,9 @@ import type { Codec, Writer } from 'protons-runtime'
  *
  * @param into - memory for the result, which is used if it is large enough
  */
-export function encodeFrame<T> (codec: Codec<T>, message: T, into?: Uint8Array): Uint8Array {
-  if (into !== undefined) return encodeWith(new FrameWriter(Buffer.from(into.buffer, into.byteOffset, into.byteLength)), codec, message)
-  const writer = idle ?? new FrameWriter(NO_BUFFER)
-  idle = undefined
-  try {
-    return encodeWith(writer, codec, message)
-  } finally {
-    writer.reset()
-    idle = writer
-  }
+export function encodeFrame<T> (type: Writable<T>, message: NoInfer<T>, into?: Uint8Array): Uint8Array {
+  const writer = into === undefined ? sharedWriter : new FrameWriter(Buffer.from(into.buffer, into.byteOffset, into.byteLength))
+  return writer.frame(type, message)
 }
 
 /** Returns whether a result of {@link encodeFrame} without `into` is too long to share its buffer with others. */
@@ -32,125 +27,84 @@ export const hasOwnBuffer = (frame: Uint8Array): boolean => frame.length > SHARE
 /** Frees a result of {@link encodeFrame} without `into`, if it has its own buffer. */
 export function freeFrame (frame: Uint8Array): void { if (hasOwnBuffer(frame)) free(new Uint8Array(frame.buffer)) }
 
-function encodeWith<T> (writer: FrameWriter, codec: Codec<T>, message: T): Uint8Array {
-  // FrameWriter has only the methods that the generated code calls. A test compares its result with the library's for every message.
-  codec.encode(message, writer as unknown as Writer, { lengthDelimited: false })
-  return writer.finish()
-}
-
 /** Size of the buffer that frames share. Longer frames get one of their own. */
 const SHARED_BYTES = 64 * 1024
 /** Room for the few bytes that usually follow a large field, which would otherwise double the buffer. */
 const TAIL_BYTES = 256
 const NO_BUFFER = Buffer.alloc(0)
+const SHORT_ASCII = /^[ -~]{0,64}$/
 
-class FrameWriter {
+/** Writes protobuf fields for the generated code. A tag is a field's number and its wire type. */
+export class FrameWriter {
   #buf: Buffer
   /** Where the present frame begins. The frames before it are in use, and must not be changed. */
   #start = 0
   #pos = 0
-  /** Positions of the lengths of the nested messages that are being written, from `#start`. */
-  readonly #forks: number[] = []
 
   constructor (buffer: Buffer) { this.#buf = buffer }
 
-  uint32 (value: number): this {
-    value >>>= 0
-    // Nearly all tags, lengths and flags have one byte.
-    if (value >= 0x80 || this.#pos === this.#buf.length) return this.uint64Number(value)
-    this.#buf[this.#pos++] = value
-    return this
+  frame<T> (type: Writable<T>, message: T): Uint8Array {
+    try {
+      type.write(message, this)
+      const frame = new Uint8Array(this.#buf.buffer, this.#buf.byteOffset + this.#start, this.#pos - this.#start)
+      this.#start = this.#pos
+      return frame
+    } finally {
+      if (this.#buf.length > SHARED_BYTES) {
+        this.#buf = NO_BUFFER
+        this.#start = 0
+      }
+      // Drops an unfinished frame.
+      this.#pos = this.#start
+    }
   }
 
-  int32 (value: number): this {
-    return value < 0 ? this.#refuse(`int32 ${value}`) : this.uint32(value)
+  /** Writes a tag and a number, and makes room for `following` more bytes. */
+  varint (tag: number, value: number, following = 0): void {
+    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`cannot encode ${value} as an unsigned integer`)
+    const room = 2 * MAX_VARINT_BYTES + following
+    if (this.#pos + room > this.#buf.length) this.#grow(room)
+    // Most tags, lengths and flags have one byte.
+    if (tag < 0x80) this.#buf[this.#pos++] = tag
+    else this.#pos = writeVarint(this.#buf, this.#pos, tag)
+    if (value < 0x80) this.#buf[this.#pos++] = value
+    else this.#pos = writeVarint(this.#buf, this.#pos, value)
   }
 
-  sint32 (value: number): this {
-    return this.uint32((value << 1) ^ (value >> 31))
-  }
-
-  bool (value: boolean): this {
-    return this.uint32(value ? 1 : 0)
-  }
-
-  uint64Number (value: number): this {
-    if (!Number.isSafeInteger(value) || value < 0) return this.#refuse(`uint64 ${value}`)
-    this.#reserve(MAX_VARINT_BYTES)
-    this.#pos = writeVarint(this.#buf, this.#pos, value)
-    return this
-  }
-
-  bytes (value: Uint8Array): this {
-    this.uint32(value.byteLength)
-    this.#reserve(value.byteLength)
+  bytes (tag: number, value: Uint8Array): void {
+    this.varint(tag, value.byteLength, value.byteLength)
     this.#buf.set(value, this.#pos)
     this.#pos += value.byteLength
-    return this
   }
 
-  string (value: string): this {
+  string (tag: number, value: string): void {
     // Most strings are names of namespaces and peers. For short ASCII strings, copying them here is cheaper than a call into native code.
-    if (value.length < 64 && this.#ascii(value)) return this
-    const length = Buffer.byteLength(value)
-    this.uint32(length)
-    this.#reserve(length)
-    this.#pos += this.#buf.write(value, this.#pos, length, 'utf8')
-    return this
+    const isShortAscii = SHORT_ASCII.test(value)
+    const length = isShortAscii ? value.length : Buffer.byteLength(value)
+    this.varint(tag, length, length)
+    if (isShortAscii) for (let i = 0; i < length; i++) this.#buf[this.#pos + i] = value.charCodeAt(i)
+    else this.#buf.write(value, this.#pos, length, 'utf8')
+    this.#pos += length
   }
 
-  fork (): this {
-    this.#forks.push(this.#pos - this.#start)
-    return this.uint32(0)
-  }
-
-  ldelim (): this {
-    const fork = this.#forks.pop()
-    if (fork === undefined) return this.#refuse('the end of a nested message that was never begun')
-    const length = this.#pos - this.#start - fork - 1
-    if (length >= 2 ** 28) return this.#refuse(`a nested message of ${length} bytes`)
-    if (length >= 0x80) {
-      const extra = varintSize(length) - 1
-      this.#reserve(extra)
-      this.#buf.copyWithin(this.#pos - length + extra, this.#pos - length, this.#pos)
+  message<T> (tag: number, type: Writable<T>, message: T): void {
+    this.varint(tag, 0)
+    // Counted from the start of the frame, which moves if the buffer grows.
+    const from = this.#pos - this.#start
+    type.write(message, this)
+    const length = this.#pos - this.#start - from
+    if (length < 0x80) {
+      this.#buf[this.#start + from - 1] = length
+      return
     }
-    this.#pos = writeVarint(this.#buf, this.#start + fork, length) + length
-    return this
+    const extra = varintSize(length) - 1
+    if (this.#pos + extra > this.#buf.length) this.#grow(extra)
+    this.#buf.copyWithin(this.#pos - length + extra, this.#pos - length, this.#pos)
+    this.#pos = writeVarint(this.#buf, this.#start + from - 1, length) + length
   }
 
-  finish (): Uint8Array {
-    const frame = new Uint8Array(this.#buf.buffer, this.#buf.byteOffset + this.#start, this.#pos - this.#start)
-    this.#start = this.#pos
-    return frame
-  }
-
-  /** Prepares for the next frame. Drops the present one if it is not finished. */
-  reset (): void {
-    this.#forks.length = 0
-    if (this.#buf.byteLength > SHARED_BYTES) {
-      this.#buf = NO_BUFFER
-      this.#start = 0
-    }
-    this.#pos = this.#start
-  }
-
-  #ascii (value: string): boolean {
-    this.#reserve(1 + value.length)
-    const at = this.#pos
-    this.#buf[this.#pos++] = value.length
-    for (let i = 0; i < value.length; i++) {
-      const code = value.charCodeAt(i)
-      if (code > 0x7f) {
-        this.#pos = at
-        return false
-      }
-      this.#buf[this.#pos++] = code
-    }
-    return true
-  }
-
-  #reserve (bytes: number): void {
-    if (this.#pos + bytes <= this.#buf.byteLength) return
+  /** Moves the present frame to a new buffer, with room for `bytes` more. */
+  #grow (bytes: number): void {
     const length = this.#pos - this.#start
     const next = Buffer.allocUnsafeSlow(Math.max(SHARED_BYTES, 2 * length, length + bytes + TAIL_BYTES))
     next.set(this.#buf.subarray(this.#start, this.#pos))
@@ -158,10 +112,6 @@ class FrameWriter {
     this.#start = 0
     this.#pos = length
   }
-
-  #refuse (what: string): never {
-    throw new RangeError(`cannot encode ${what}`)
-  }
 }
 
-let idle: FrameWriter | undefined
+const sharedWriter = new FrameWriter(NO_BUFFER)

@@ -11,8 +11,8 @@ it('uses a renewed certificate only once it is valid, and warns once until then'
   const directory = await temporaryDirectory()
   const files = { cert: join(directory, 'cert'), key: join(directory, 'key') }
   const install = async (name: string): Promise<void> => {
-    await copyFile(new URL(`../fixtures/certificates/${name}.crt`, import.meta.url), files.cert)
-    await copyFile(new URL(`../fixtures/certificates/${name}.key`, import.meta.url), files.key)
+    await copyFile(new URL(`../../fixtures/certificates/${name}.crt`, import.meta.url), files.cert)
+    await copyFile(new URL(`../../fixtures/certificates/${name}.key`, import.meta.url), files.key)
   }
   await install('node')
   const followed = await CertificateFiles.open(files)
@@ -31,7 +31,7 @@ it('uses a renewed certificate only once it is valid, and warns once until then'
   expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('is valid only from')])
 })
 
-const pem = async (name: string): Promise<string> => await readFile(new URL(`../fixtures/certificates/${name}`, import.meta.url), 'utf8')
+const pem = async (name: string): Promise<string> => await readFile(new URL(`../../fixtures/certificates/${name}`, import.meta.url), 'utf8')
 
 it('tells a chain in the wrong order from a wrong key', async () => {
   const [own, issuer, key, otherKey] = await Promise.all(['node.crt', 'ca.crt', 'node.key', 'stranger.key'].map(pem))

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { pause } from '../../../src/base/async/signals.js'
 import { SLOTS, STALL_MS, TargetQueue } from '../../../src/backup/schedule/target-queue.js'
 import { ManualClock } from '../../formation/clock.js'
@@ -9,7 +8,7 @@ const { signal } = new AbortController()
 it('gives up tasks that hang, fails the waiting ones at once, and starts none until those have ended', async () => {
   const clock = new ManualClock()
   const queue = new TargetQueue(clock, '/mnt/backups')
-  const hanging = defer()
+  const hanging = Promise.withResolvers<void>()
   let started = 0
   const run = async (): Promise<string> => await queue.run(async ({ onProgress }) => {
     started++

@@ -52,15 +52,21 @@ it('credentials come from the variables, or from a profile of the shared file', 
 
 it.each([
   ['quotation marks', '[ops]\naws_access_key_id = "a"\naws_secret_access_key = \'b\'\n'],
-  ['a comment in Latin-1', '# f\xfcr uns\n[ops]\naws_access_key_id = a\naws_secret_access_key = b\n'],
+  ['a comment', '# für uns\n[ops]\naws_access_key_id = a\naws_secret_access_key = b\n'],
   ['the heading of a config file', '[profile ops]\naws_access_key_id = a\naws_secret_access_key = b\n'],
   ['colons', '[ops]\naws_access_key_id: a\naws_secret_access_key: b\n']
 ])('a credentials file may have %s', async (_what, text) => {
   const home = await mkdtemp(join(tmpdir(), 'raftmesh-home-'))
   onTestFinished(async () => { await rm(home, { recursive: true }) })
   const file = join(home, 'credentials')
-  await writeFile(file, text, 'latin1')
-  expect((await loadCredentials({ AWS_SHARED_CREDENTIALS_FILE: file }, 'ops')).keys).toEqual({ accessKeyId: 'a', secretAccessKey: 'b' })
+  const load = async (content: Buffer): ReturnType<typeof loadCredentials> => {
+    await writeFile(file, content)
+    return await loadCredentials({ AWS_SHARED_CREDENTIALS_FILE: file }, 'ops')
+  }
+  for (const content of [Buffer.from(text), Buffer.from(`\ufeff${text}`, 'utf16le')]) {
+    expect((await load(content)).keys).toEqual({ accessKeyId: 'a', secretAccessKey: 'b' })
+  }
+  await expect(load(Buffer.from(`# f\xfcr\n${text}`, 'latin1'))).rejects.toThrow('Line 1 is not UTF-8')
 })
 
 it('XML text survives its entities', () => {

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { Stops } from '../../../src/base/async/stops.js'
 
 function recorded (...names: string[]) {
@@ -19,7 +18,7 @@ it('runs the stops in the reverse order, also after one has failed, and can be u
 
 it('begins all stops at the end, and every caller waits for the slowest', async () => {
   const { stops, stopped } = recorded('first')
-  const slow = defer()
+  const slow = Promise.withResolvers<void>()
   stops.add(async () => { await slow.promise.then(() => stopped.push('slow')) })
   void stops.end()
   expect(stopped).toEqual(['first'])

@@ -44,11 +44,10 @@ describe('raftmesh migrate', () => {
   it('reads a report with a byte order mark, CRLF or UTF-16', async () => {
     const dataDir = await fixtures.copy('c')
     const text = `${JSON.stringify(await fixtures.report('a'), null, 2)}\n`.replaceAll('\n', '\r\n')
-    for (const marked of [text, `\ufeff${text}`]) {
-      for (const bytes of [Buffer.from(marked), Buffer.from(marked, 'utf16le'), Buffer.from(marked, 'utf16le').swap16()]) {
-        await expect(migrate(dataDir, '--keep', APP, '--report', await file('a.json', bytes)))
-          .rejects.toThrow(`index ${expected.three.app.lastIndex}. Keep it on that node`)
-      }
+    const marked = `\ufeff${text}`
+    for (const bytes of [Buffer.from(text), Buffer.from(marked), Buffer.from(marked, 'utf16le'), Buffer.from(marked, 'utf16le').swap16()]) {
+      await expect(migrate(dataDir, '--keep', APP, '--report', await file('a.json', bytes)))
+        .rejects.toThrow(`index ${expected.three.app.lastIndex}. Keep it on that node`)
     }
   })
 

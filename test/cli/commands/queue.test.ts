@@ -117,7 +117,7 @@ describe('queue work', () => {
       expect(lines[0]).toBe('raftmesh: working on queue q')
       expect(lines[1]).toMatch(/cannot run \.\/no-such-command/)
     }
-    expect(await world.run(q.length())).toEqual({ ready: 20, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 20, taken: 0, dead: 0 })
     expect((await world.run(q.peek({ limit: 20 }))).map(({ attempts }) => attempts)).toEqual(Array(20).fill(0))
   })
 
@@ -127,7 +127,7 @@ describe('queue work', () => {
     await world.run(q.push('bad'))
     const stop = new AbortController()
     const working = type(runWorker, ['queue', 'work', '/raft/a', 'q', '--backoff', '0', '--', 'sh', '-c', 'exit 127'], stop.signal)
-    for (;;) if ((await q.length()).dead === 1) break
+    for (;;) if ((await q.counts()).dead === 1) break
     stop.abort()
     expect((await working).code).toBe(0)
   })
@@ -139,7 +139,7 @@ describe('queue work', () => {
     const stop = new AbortController()
     const options = ['--retry', '1000d', '--max-retry', '1000d', '--final-code', '65', '--worker', 'w1']
     const working = type(runWorker, ['queue', 'work', '/raft/a', 'q', ...options, '--', 'sh', '-c', 'exit $(cat)'], stop.signal)
-    for (;;) if ((await q.length()).dead === 1) break
+    for (;;) if ((await q.counts()).dead === 1) break
     stop.abort()
     await working
     expect(await world.run(q.list('delayed'))).toMatchObject([{ sequence: 1, errors: [{ message: expect.stringContaining('ended with 1'), worker: 'w1' }] }])
@@ -153,7 +153,7 @@ describe('queue work', () => {
     const stop = new AbortController()
     const working = type(runWorker, ['queue', 'work', '/raft/a', 'q', '--', 'sh', '-c', 'test -z "${RAFTMESH_QUEUE_ID+there}" -a "$RAFTMESH_QUEUE_KEY" = k'], stop.signal)
     for (;;) {
-      const { ready, taken, dead } = await q.length()
+      const { ready, taken, dead } = await q.counts()
       expect(dead).toBe(0)
       if (ready + taken === 0) break
     }
@@ -253,7 +253,7 @@ describe('dead letters', () => {
     await dead('a', 'b', 'c')
     expect(await type(redriveItems, ['queue', 'redrive', '/raft/a', 'q', '--limit', '1'])).toEqual({ code: 0, lines: ['1 dead letter redriven'] })
     expect(await type(redriveItems, ['queue', 'redrive', '/raft/a', 'q', '--json'])).toEqual({ code: 0, lines: ['{"redriven":2}'] })
-    expect(await world.run(client.queue('q').length())).toEqual({ ready: 3, taken: 0, dead: 0 })
+    expect(await world.run(client.queue('q').counts())).toMatchObject({ ready: 3, taken: 0, dead: 0 })
   })
 
   it('can be discarded by number', async () => {
@@ -261,7 +261,7 @@ describe('dead letters', () => {
     expect(await type(discardItem, ['queue', 'discard', '/raft/a', 'q', '2'])).toEqual({ code: 0, lines: ['item 2 removed'] })
     expect(await type(discardItem, ['queue', 'discard', '/raft/a', 'q', '2'])).toEqual({ code: 1, lines: ['queue q has no dead letter 2'] })
     await expect(type(discardItem, ['queue', 'discard', '/raft/a', 'q', 'two'])).rejects.toThrow('A sequence must be an integer')
-    expect(await world.run(client.queue('q').length())).toEqual({ ready: 0, taken: 0, dead: 1 })
+    expect(await world.run(client.queue('q').counts())).toMatchObject({ ready: 0, taken: 0, dead: 1 })
   })
 })
 

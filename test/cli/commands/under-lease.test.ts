@@ -7,7 +7,7 @@ import { runElection } from '../../../src/cli/commands/election.js'
 import { runLock } from '../../../src/cli/commands/lock.js'
 import { runWorker } from '../../../src/cli/commands/queue.js'
 import { LockLostError, NotAuthorizedError } from '../../../src/errors.js'
-import { decodeKvCommand, encodeKvCommand, takesSpace } from '../../../src/machine/index.js'
+import { decodeKvCommand, encodeKvCommand, takesSpace } from '../../../src/kv/index.js'
 import { leaseAt } from '../../../src/kv/rules/leases.js'
 import { CronScheduler } from '../../../src/recipes/cron/scheduler.js'
 import { LATE_MS } from '../../recipes/support/client.js'
@@ -91,12 +91,11 @@ const LOCK = `lock ${NS} x --ttl 3000 --grace 10m`
 const takeLock = async (): Promise<Held> => await world.client().lock('x', { ttl: 4_000 })
 const campaign = async (): Promise<Held> => await world.client().election('x').campaign('other', { ttl: 4_000 })
 
-describe.each([true, false])('in a group that has joins: %s', joinsLines => {
+describe('the longer lease of a holder', () => {
   const cases = [
     { line: LOCK, handler: runLock, take: takeLock, prefix: '\0lock/', longer: 603_000 },
     { line: ELECTION, handler: runElection, take: campaign, prefix: '\0election/', longer: 8_000 }
   ]
-  beforeEach(() => { client.joinsLines = joinsLines })
 
   it.each(cases)('a killed waiter of $line costs only its ttl', async ({ line, handler, take }) => {
     const held = await world.run(take())

@@ -1,7 +1,5 @@
-import '../../../src/base/polyfill.js'
 import { once } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { parseCommand } from '../../../src/cli/args.js'
 import { runWatch } from '../../../src/cli/commands/watch.js'
 import { CompactedError } from '../../../src/errors.js'
@@ -61,7 +59,7 @@ describe('raftmesh watch', () => {
   })
 
   it('reads on while its reader pauses, and ends when that has gone', async () => {
-    const [flushed, lines] = [defer<boolean>(), [] as string[]]
+    const [flushed, lines] = [Promise.withResolvers<boolean>(), [] as string[]]
     const watch = async ({ signal }: WatchOptions = {}): Promise<Watch> => Object.assign((async function * () {
       yield * events
       flushed.resolve(false)

@@ -1,5 +1,5 @@
 /** Makes an object of each public type, with some version of the package. The working directory gets their data. */
-import { importBuilt } from '../old-version.js'
+import { importEntry } from '../old-version.js'
 import type { Raftmesh } from '../old-version.js'
 import type { Client, Cluster, RaftNode } from '../../../src/index.js'
 import type * as Gateway from '../../../src/addons/gateway/index.js'
@@ -20,7 +20,7 @@ type Objects = Record<string, object>
 
 /** Types with functions that need no sample, because the program or Nest makes their objects. Types of options need none either. */
 export const MADE_BY_OTHERS = [
-  'Clock', 'CommandTarget', 'Logger', 'RaftInit', 'StateMachine', 'Timer', 'RaftmeshHealthIndicator', 'raftmesh/nestjs'
+  'CommandTarget', 'Logger', 'RaftInit', 'StateMachine', 'RaftmeshHealthIndicator', 'raftmesh/nestjs'
 ]
 
 export const SECRET = 'the-secret-of-the-samples-which-nothing-may-show'
@@ -34,12 +34,12 @@ const LONG = { ttl: 600_000 }
 const encryptionKey = ENCRYPTION_KEY
 
 export async function makeSamples (checkout: string): Promise<{ samples: Sample[], close: () => Promise<void> }> {
-  const raftmesh = await importBuilt<Raftmesh>(checkout, 'index.js')
-  const gateway = await importBuilt<typeof Gateway>(checkout, 'gateway/index.js')
-  const keyv = await importBuilt<typeof Keyv>(checkout, 'keyv/index.js')
-  const nodeCron = await importBuilt<typeof NodeCron>(checkout, 'node-cron/index.js')
-  const spawn = await importBuilt<typeof Spawn>(checkout, 'spawn/index.js')
-  const testing = await importBuilt<typeof Testing>(checkout, 'testing/index.js')
+  const raftmesh = await importEntry<Raftmesh>(checkout, 'raftmesh')
+  const gateway = await importEntry<typeof Gateway>(checkout, 'raftmesh/gateway')
+  const keyv = await importEntry<typeof Keyv>(checkout, 'raftmesh/keyv')
+  const nodeCron = await importEntry<typeof NodeCron>(checkout, 'raftmesh/node-cron')
+  const spawn = await importEntry<typeof Spawn>(checkout, 'raftmesh/spawn')
+  const testing = await importEntry<typeof Testing>(checkout, 'raftmesh/testing')
   const samples: Sample[] = []
   const add = (source: string, objects: Objects): void => {
     samples.push(...Object.entries(objects).map(([type, object]) => ({ source, type, object })))

@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { SnapshotBuilder } from '../../../src/engine/snapshots/snapshot-builder.js'
 import { SnapshotSendQueue } from '../../../src/engine/snapshots/snapshot-send-queue.js'
 import { SimClock } from '../support/sim-clock.js'
-import type { Deferred } from '../../../src/base/async/deferred.js'
 import type { Buildable, Purpose } from '../../../src/engine/snapshots/snapshot-builder.js'
 import type { SendingGroup } from '../../../src/engine/snapshots/snapshot-send-queue.js'
 import type { SnapshotManifest } from '../../../src/storage/types.js'
@@ -16,12 +14,12 @@ class FakeBuild implements Buildable {
   readonly namespace = '/raft/a'
   readonly snapshotIntervalMs = 1_000
   readonly snapshotPhase = 0.5
-  readonly builds: Array<Deferred<void>> = []
+  readonly builds: Array<PromiseWithResolvers<void>> = []
   readonly signals: AbortSignal[] = []
   readonly purposes: Purpose[] = []
   async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
     this.purposes.push(purpose)
-    const build = defer()
+    const build = Promise.withResolvers<void>()
     this.builds.push(build)
     this.signals.push(signal)
     await build.promise
@@ -139,11 +137,11 @@ describe('sending snapshots', () => {
     snapshotFailed (member: string): void { this.told.push(`failed ${member}`) }
   }
 
-  function made (atOnce = 2): { sender: SnapshotSendQueue<FakeSending>, clock: SimClock, transfers: Array<{ offer: SnapshotOffer, signal: AbortSignal, end: Deferred<void> }> } {
-    const transfers: Array<{ offer: SnapshotOffer, signal: AbortSignal, end: Deferred<void> }> = []
+  function made (atOnce = 2): { sender: SnapshotSendQueue<FakeSending>, clock: SimClock, transfers: Array<{ offer: SnapshotOffer, signal: AbortSignal, end: PromiseWithResolvers<void> }> } {
+    const transfers: Array<{ offer: SnapshotOffer, signal: AbortSignal, end: PromiseWithResolvers<void> }> = []
     const network = {
       sendSnapshot: async (offer: SnapshotOffer, _: unknown, { signal }: { signal: AbortSignal }) => {
-        const end = defer()
+        const end = Promise.withResolvers<void>()
         transfers.push({ offer, signal, end })
         await end.promise
       }

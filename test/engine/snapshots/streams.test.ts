@@ -1,8 +1,7 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { NEEDED_SETS } from '../../../src/base/command-set.js'
 import { MAX_KEEPING, OutgoingStream, STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
-import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
 import { KvTables } from '../../../src/kv/store/kv-tables.js'
 import { CHUNK_BYTES, MAX_CHUNK_WINDOW } from '../../../src/storage/group/chunks.js'
 import { openGroupStorage, plainVault, UNLIMITED_ROOM } from '../../../src/storage/index.js'
@@ -126,7 +125,7 @@ describe('a streamed snapshot', () => {
     await group.caughtUp()
   })
 
-  it('is not used while the group may have older members', async () => {
+  it('is not used below the command set that has it', async () => {
     const group = await behind({ commandSet: NEEDED_SETS.streamedSnapshots - 1 })
     await group.join()
     await group.caughtUp()
@@ -135,7 +134,7 @@ describe('a streamed snapshot', () => {
 
   it('shows how far it is', async () => {
     const group = await behind()
-    const { handle } = await group.join(async () => { await defer().promise }, ({ seq }) => seq === 3)
+    const { handle } = await group.join(async () => { await Promise.withResolvers<void>().promise }, ({ seq }) => seq === 3)
     expect(handle.snapshotProgressOf(handle.self)).toEqual({ phase: 'receiving', done: 3, total: expect.closeTo(14, -0.7) })
   })
 
@@ -149,7 +148,7 @@ describe('a streamed snapshot', () => {
 
   it('begins anew for a member that has restarted, which deletes its rows first', async () => {
     const group = await behind({ values: MAX_CHUNK_WINDOW / 2 + 2 })
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     await group.join(async () => { await held.promise }, ({ seq }) => seq === MAX_CHUNK_WINDOW + 2)
     expect(await group.generations()).toHaveLength(1)
     await group.restart()
@@ -199,7 +198,7 @@ describe('a streamed snapshot', () => {
 
   it('goes on after a change of leader, and the new leader does not replace it', async () => {
     const group = await behind()
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     await group.join(async () => { await held.promise })
     await group.world.settle(group.leader.handle.transfer(group.other.handle.self))
     await group.world.until(() => group.other.node.network.snapshotsOffered > 0)
@@ -210,7 +209,7 @@ describe('a streamed snapshot', () => {
 
   it('is replaced by that of a new leader if its sender has gone silent', async () => {
     const group = await behind()
-    await group.join(async () => { await defer().promise })
+    await group.join(async () => { await Promise.withResolvers<void>().promise })
     const silentAt = group.world.clock.now()
     await group.world.settle(group.leader.handle.transfer(group.other.handle.self))
     await group.caughtUp()
@@ -220,7 +219,7 @@ describe('a streamed snapshot', () => {
 
   it('ends when its member has caught up from the log of a new leader', async () => {
     const group = await behind({ otherKeepsLog: true })
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     const { handle } = await group.join(async () => { await held.promise })
     await group.world.settle(group.leader.handle.transfer(group.other.handle.self))
     await group.caughtUp()
@@ -234,7 +233,7 @@ describe('a streamed snapshot', () => {
     const group = await behind()
     using reads = vi.spyOn(OutgoingStream.prototype, 'chunks')
     const { world, leader: sender, other } = group
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     await group.join(async () => { await held.promise })
     await world.settle(sender.handle.transfer(other.handle.self))
     await group.caughtUp()
@@ -253,7 +252,7 @@ describe('a streamed snapshot', () => {
 
   it('ends before it fills the disk, and pauses until there is more room', async () => {
     const group = await behind({ values: 12 })
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     const { node: { disk }, handle } = await group.join(async () => { await held.promise })
     await group.world.pass(1_000)
     disk.room = { ...UNLIMITED_ROOM, bytes: () => CHUNK_BYTES }
@@ -273,7 +272,7 @@ describe('a streamed snapshot', () => {
 
   it('ends if the log that it keeps has grown too long', async () => {
     const group = await behind({ init: { limits: { maxLogBytes: CHUNK_BYTES / 8 } } })
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     await group.join(async () => { await held.promise })
     for (const key of ['x', 'y']) await group.write(key)
     held.resolve()
@@ -284,7 +283,7 @@ describe('a streamed snapshot', () => {
   it.each([['keeps a short log', 4, 0], ['releases a long log', 1 / 8, 1]])('that nobody reads %s', async (_, chunks, closed) => {
     const group = await behind({ init: { limits: { maxLogBytes: chunks * CHUNK_BYTES } } })
     const { world, leader: { handle } } = group
-    await group.join(async () => { await defer().promise })
+    await group.join(async () => { await Promise.withResolvers<void>().promise })
     const { applied } = handle.status()
     for (const key of ['x', 'y']) await group.write(key)
     await world.settle(handle.shrinkLog({ upTo: handle.status().applied, urgent: true }))
@@ -299,7 +298,7 @@ describe('a streamed snapshot', () => {
     await group.write('applied')
     await group.caughtUp()
     world.wire.isolate('c')
-    const flushed = defer()
+    const flushed = Promise.withResolvers<void>()
     vi.spyOn(group.machine('c'), 'flush').mockReturnValueOnce(flushed.promise)
     const shrunk = handle.shrinkLog({ upTo: handle.status().applied, urgent: true })
     for (const key of ['x', 'y']) await group.write(key)
@@ -315,7 +314,7 @@ describe('a streamed snapshot', () => {
 
   it('ends when its member is removed', async () => {
     const group = await behind()
-    const held = defer()
+    const held = Promise.withResolvers<void>()
     const { handle } = await group.join(async () => { await held.promise })
     await group.world.settle(group.leader.handle.changeMembers([{ op: 'remove', member: handle.self }]))
     held.resolve()
@@ -325,7 +324,7 @@ describe('a streamed snapshot', () => {
 
   it('lets both sides close', async () => {
     const group = await behind()
-    const { handle } = await group.join(async () => { await defer().promise })
+    const { handle } = await group.join(async () => { await Promise.withResolvers<void>().promise })
     await group.world.settle(Promise.all([handle.close(), group.leader.handle.close()]))
     expect(group.views.closed).toBe(1)
     expect(await group.generations()).toEqual([])

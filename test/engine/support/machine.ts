@@ -1,4 +1,4 @@
-import { MachineAdapter } from '../../../src/machine/index.js'
+import { MachineAdapter } from '../../../src/machine/machine-adapter.js'
 import type { Command, StateMachine } from '../../../src/machine/types.js'
 import type { SnapshotMeta } from '../../../src/raft/types.js'
 

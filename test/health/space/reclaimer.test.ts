@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
-import { defer } from '../../../src/base/async/deferred.js'
 import { pause } from '../../../src/base/async/signals.js'
 import { concat } from '../../../src/base/bytes.js'
 import { DiskGauge } from '../../../src/health/space/disk-gauge.js'
@@ -34,7 +33,7 @@ it('compacts the logs of many namespaces without a warning', async () => {
 })
 
 it('goes on beside a log that never shrinks, and asks for that only once', async () => {
-  const [hung, other] = [vi.fn(async () => { await defer().promise }), vi.fn(async () => {})]
+  const [hung, other] = [vi.fn(async () => { await Promise.withResolvers<void>().promise }), vi.fn(async () => {})]
   const hasty = { ...systemClock, now: () => 0, setTimer: (_: number, run: () => void) => systemClock.setTimer(1, run) }
   const reclaimer = withoutFiles([hung, other].map(shrinkLog => ({ usage, shrinkLog })), hasty)
   for (let i = 0; i < 2; i++) await reclaimer.compact({ signal })

@@ -3,7 +3,7 @@ import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { silentLog } from '../../../src/base/log.js'
 import { NotLeaderError } from '../../../src/errors.js'
-import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
 import { decodeCounters, queueKeys } from '../../../src/kv/rules/queue-rows.js'
 import { ClockKeeper } from '../../../src/kv/leader/clock-keeper.js'
 import { SHARED_ENTRIES } from '../../../src/kv/leader/due-shares.js'
@@ -15,7 +15,7 @@ import { bytes } from '../../storage/support.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
 import type { ClockOrigin } from '../../../src/kv/leader/downtime.js'
-import type { KvCommand } from '../../../src/machine/index.js'
+import type { KvCommand } from '../../../src/kv/index.js'
 
 const YEAR = 365 * 86_400_000
 const HOUR = 3_600_000
@@ -31,7 +31,7 @@ class Group {
   readonly clock = new ManualClock()
   readonly #share = { ...UNLIMITED_SHARE }
   readonly state = new KvMachine({
-    store: new MemoryOrderedStore(), namespace: '/raft/t', clock: new ManualTimers(), scheduler: { serving: () => this.#share, upkeep: () => UNLIMITED_SHARE }
+    store: new MemoryOrderedStore(), namespace: '/raft/t', clock: new ManualTimers(), scheduler: { serving: () => this.#share, applying: () => this.#share, upkeep: () => UNLIMITED_SHARE }
   })
 
   readonly members = new Map<string, ClockKeeper>()
@@ -45,7 +45,6 @@ class Group {
   #term = 0
   #applying = Promise.resolve()
   #leader: Peer | undefined
-  commandSet = COMMAND_SET
   /** Called after each command. */
   onApplied = (): void => {}
 
@@ -81,7 +80,7 @@ class Group {
         lastApplyLagMs: this.applyMs,
         status: () => ({
           role: this.#leader === peer ? 'leader' : 'follower', term: this.#term, leader: this.#leader && idOf(this.#leader),
-          configuration: { ...makeConfiguration(PEERS.map(idOf)), commandSet: this.commandSet }
+          configuration: { ...makeConfiguration(PEERS.map(idOf)), commandSet: COMMAND_SET }
         }),
         propose: async ([command]) => await this.#apply(command)
       },
@@ -577,13 +576,5 @@ describe('a backlog of due entries', () => {
     }, () => group.ready === 3_000)
     await pushing
     expect(found.find(([, other]) => other === 1)?.[0]).toBeLessThanOrEqual(3 * SHARED_ENTRIES)
-  })
-
-  it('is handled by plain ticks while a member is too old', async () => {
-    const group = await Group.open()
-    group.commandSet = 11
-    await push(group, 'q', 1_100, () => ({ delay: 10_000 }))
-    await push(group, 'other', 1, () => ({ delay: 20_000 }))
-    expect(await ticks(group, () => [group.ready, group.readyIn('other')], () => group.ready === 1_100)).toEqual([[1_000, 0], [1_100, 1]])
   })
 })

@@ -1,14 +1,13 @@
 import { describe, expect, it, vi } from 'vitest'
 import { silentLog } from '../../../src/base/log.js'
-import { decodeBundle, encodeBundle, encodeKvCommand, isBundle } from '../../../src/machine/index.js'
+import { decodeBundle, encodeBundle, encodeKvCommand, isBundle } from '../../../src/kv/index.js'
 import { CALL_MS, IdleConsumers, MAX_CALL_MS } from '../../../src/kv/leader/idle-consumers.js'
-import { MAX_HOLD_MS } from '../../../src/node/member/requests/round-pacer.js'
-import { SharedEntries } from '../../../src/node/member/requests/shared-writes.js'
+import { MAX_HOLD_MS } from '../../../src/scheduling/round-pacer.js'
+import { leaderQueue } from '../../node/support/leader-queue.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
 import { SimGroup } from '../../recipes/support/group.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
-import type { GroupHandle } from '../../../src/engine/index.js'
-import type { KvCommand } from '../../../src/machine/index.js'
+import type { KvCommand } from '../../../src/kv/index.js'
 import type { Proposed } from '../../../src/requests/protocol/proposed.js'
 
 const value = Uint8Array.of(1)
@@ -195,12 +194,10 @@ describe('the entry of a push', () => {
   function setUp (): { clock: ManualClock, consumers: IdleConsumers, sizes: number[], append: (command: KvCommand) => void, wait: () => void } {
     const [clock, sizes] = [new ManualClock(), [] as number[]]
     const consumers = new IdleConsumers({ clock, log: silentLog, state: { rowNow: () => undefined }, feed: { wait: () => ({ changed: new Promise(() => {}), end: () => {} }) } })
-    const propose = async ([data]: Uint8Array[]): Promise<Proposed[]> => [{ index: sizes.push(isBundle(data) ? decodeBundle(data).length : 1), result: data }]
-    const entries = new SharedEntries({ propose } as unknown as GroupHandle, {
-      namespace: '/raft/t', clock, nextTurn: clock, maxBytes: Infinity, stamp: write => write.bytes, consumers: () => consumers
-    })
+    const propose = async ([data]: readonly Uint8Array[]): Promise<Proposed[]> => [{ index: sizes.push(isBundle(data) ? decodeBundle(data).length : 1), result: data }]
+    const queue = leaderQueue(clock, { propose }, { kv: { stamp: write => write.bytes, consumers } })
     const wait = (): void => { void consumers.wait({ queue: 'q', limit: 1, after: 0, waitMs: 5_000 }) }
-    return { clock, consumers, sizes, wait, append: command => { void entries.append(writeOf(command), undefined) } }
+    return { clock, consumers, sizes, wait, append: command => { void queue.add({ write: writeOf(command) }, 5_000, {}) } }
   }
 
   it('waits for the take of the consumer that it has called, and for nothing else', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError, NotLeaderError, UnknownOutcomeError } from '../../../src/errors.js'
-import { encodeBundle, encodeKvCommand as encode } from '../../../src/machine/index.js'
+import { encodeBundle, encodeKvCommand as encode } from '../../../src/kv/index.js'
 import { CLAIM_BYTES } from '../../../src/kv/commands/kv-types.js'
 import { settle } from '../../node/support/manual-clock.js'
 import { Leasing } from '../../node/support/leasing.js'

@@ -61,11 +61,6 @@ describe('a queue', () => {
     await world.run(queue.push('later', { delay: '1m', priority }))
     expect(await unattendedAfter(80)).toEqual(about(20))
   })
-
-  it('has its counts with an older leader', async () => {
-    world.group.calls = 'unknown'
-    expect(await unattendedAfter(60)).toBeUndefined()
-  })
 })
 
 describe('the monitor of queues', () => {

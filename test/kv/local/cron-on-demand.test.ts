@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { KvMachine } from '../../../src/machine/index.js'
+import { KvMachine } from '../../../src/kv/index.js'
 import { encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
 import { ChangeFeed } from '../../../src/kv/local/change-feed.js'
 import { CronOnDemand } from '../../../src/kv/local/cron-on-demand.js'

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest'
 import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
 import { ChangeFeed } from '../../../src/kv/local/change-feed.js'
-import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
+import { encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { entry } from '../../machine/support.js'
 import { settle } from '../../node/support/manual-clock.js'
 import { bytes } from '../../storage/support.js'
-import type { KvCommand } from '../../../src/machine/index.js'
+import type { KvCommand } from '../../../src/kv/index.js'
 
 const put = (key: string): KvCommand => ({ type: 'put', key: bytes(key), value: bytes('v') })
 
 it('a watch of quiet keys goes on while an apply pauses after a compaction, and each change is reported once', async () => {
   const turns: Array<() => void> = []
   const share = { ...UNLIMITED_SHARE, isOver: true, turn: async () => { await new Promise<void>(resolve => turns.push(resolve)) } }
-  const state = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t', scheduler: { serving: () => share, upkeep: () => UNLIMITED_SHARE } })
+  const state = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t', scheduler: { serving: () => share, applying: () => share, upkeep: () => UNLIMITED_SHARE } })
   await state.open()
   const reported: number[] = []
   state.observe({ changed: changes => { reported.push(...changes.map(({ revision }) => revision)) } })

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { UnavailableError } from '../../../src/errors.js'
 import { TicketCounter } from '../../../src/kv/local/ticket-counter.js'
 import { numberedKey, semaphorePrefix } from '../../../src/recipes/shared/names.js'
@@ -12,7 +11,7 @@ const ticket = (token: number, of = prefix): KvRow =>
 
 /** A store with the tickets 1 to 3, which responds when it is told to. */
 function slowStore () {
-  const [observers, responds] = [new Set<KvObserver>(), defer<void>()]
+  const [observers, responds] = [new Set<KvObserver>(), Promise.withResolvers<void>()]
   let reads = 0
   const counter = new TicketCounter({
     rows: async () => {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { encodeBundle } from '../../../src/kv/commands/bundle.js'
 import { encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
@@ -158,7 +157,7 @@ describe('a machine with bounds', () => {
 
   it('reports damage if the store answers a lookup with a key of another range', async () => {
     const store = new MemoryOrderedStore()
-    const damage = defer<StoreCorruptError>()
+    const damage = Promise.withResolvers<StoreCorruptError>()
     const machine = new KvMachine({ store, namespace: '/raft/kv', clock: new ManualTimers(), onDamage: damage.resolve })
     await machine.open()
     await store.batch([{ type: 'put', key: Uint8Array.of(0), value: bytes('') }], { sync: true })

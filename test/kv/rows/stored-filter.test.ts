@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { FILTER_BYTES, MAX_FILTERED, MAX_ROW_BYTES, MIN_FILTERED, StoredFilter } from '../../../src/kv/rows/stored-filter.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
@@ -172,7 +171,7 @@ describe('a machine with a filter', () => {
 
   it('reports a damaged row that its scan meets', async () => {
     const store = new MemoryOrderedStore()
-    const damage = defer<StoreCorruptError>()
+    const damage = Promise.withResolvers<StoreCorruptError>()
     const machine = await open(store, damage.resolve)
     const range = store.range.bind(store)
     store.range = async function * (options) {

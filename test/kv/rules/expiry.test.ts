@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkKvCommand, MAX_EXPIRING_BATCH } from '../../../src/api/kv-limits.js'
-import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, neededSet } from '../../../src/machine/index.js'
+import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand } from '../../../src/kv/index.js'
 import { withStamp } from '../../../src/kv/leader/clock-keeper.js'
 import { CLOCK_ROWS, clockRow, DUE_ROWS, HEAD_KEY, NOW_KEY } from '../../../src/kv/rules/clock.js'
 import { runEncoded } from '../../../src/kv/definitions/kv-command.js'
@@ -11,7 +11,7 @@ import { bytes, random } from '../../storage/support.js'
 import { MemoryKv } from '../../machine/memory-view.js'
 import { kvDelete, kvPut } from '../../machine/support.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
-import type { KvCommand, KvOp, KvResult, TxnOp } from '../../../src/machine/index.js'
+import type { KvCommand, KvOp, KvResult, TxnOp } from '../../../src/kv/index.js'
 import type { Applied } from '../../machine/memory-view.js'
 
 const expiring = (key: string, ttl: number, value = 'v'): KvOp => ({ type: 'put', key: bytes(key), value: bytes(value), ttl })
@@ -65,10 +65,9 @@ describe('a key with a ttl', () => {
     expect(kv.keys).toEqual(['k'])
   })
 
-  it('is refused without a stamp, and needs command set 4', () => {
+  it('is refused without a stamp', () => {
     for (const command of [expiring('k', 5), { type: 'batch', ops: [expiring('k', 5)] } as const, txn(add('k', 1, 5)), { type: 'tick' } as const]) {
       expect(new MemoryKv().apply(command).result).toEqual({ ok: false, reason: 'malformed' })
-      expect(neededSet(command)).toBe(4)
     }
   })
 

@@ -3,7 +3,7 @@ import { prefixEnd } from '../../../src/base/bytes.js'
 import { MAX_VALUE_BYTES } from '../../../src/base/size-limits.js'
 import { MAX_RESULT_BYTES } from '../../../src/kv/commands/result-codec.js'
 import { withoutResults } from '../../../src/kv/definitions/dropped-results.js'
-import { decodeKvCommand, encodeKvCommand, neededSet, takesSpace } from '../../../src/kv/definitions/kv-command.js'
+import { decodeKvCommand, encodeKvCommand, takesSpace } from '../../../src/kv/definitions/kv-command.js'
 import { DUE_ROWS, dueOf, TIMES } from '../../../src/kv/rules/clock.js'
 import { decodeExtras, encodeExtras } from '../../../src/kv/rules/queue-extras.js'
 import { MAX_PRUNED_ITEMS } from '../../../src/kv/rules/queue-ages.js'
@@ -67,7 +67,6 @@ describe('finished items', () => {
     old.run({ type: 'put', key: keys.extras, value: encodeExtras({ ...decodeExtras(undefined), isFollowed: true }) as Uint8Array })
     old.finish(1)
     expect(old.done).toEqual([])
-    expect([ack(1, 1), ack(1, 1, 'disk'), txn({ type: 'ack', queue, lease: 1, sequence: 1, result: 'disk' })].map(neededSet)).toEqual([1, 7, 7])
   })
 
   it('are announced to a take with a claim and to its repetition, and not to the take of an older client', () => {

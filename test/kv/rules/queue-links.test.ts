@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { hasPrefix, prefixEnd } from '../../../src/base/bytes.js'
 import { u64 } from '../../../src/base/codec.js'
 import { ITEM_TABLES } from '../../../src/kv/commands/queue-codec.js'
-import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../src/kv/definitions/kv-command.js'
+import { decodeKvCommand, encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { DUE_ROWS } from '../../../src/kv/rules/clock.js'
@@ -11,9 +11,6 @@ import { decodeLinkCounts, encodeLink, encodeLinkCounts } from '../../../src/kv/
 import { decodeCounters, MAX_TAKE_BYTES } from '../../../src/kv/rules/queue-rows.js'
 import { quotaAt } from '../../../src/kv/rules/quota-record.js'
 import { rightsForCommand } from '../../../src/access/kv-rights.js'
-import { checkKnown } from '../../../src/requests/member/command-gate.js'
-import { outdatedError } from '../../../src/requests/protocol/outdated.js'
-import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { Random } from '../../simulation/random.js'
 import { bytes } from '../../storage/support.js'
@@ -174,12 +171,6 @@ describe('items with keys and pending ids', () => {
     expect(changes.filter(change => change.type !== 'put' || !hasPrefix(change.row.key, keys.prefix))).toEqual([])
   })
 
-  it.each([{ key: value }, { pendingId: value }])('are refused by name in a group with an older member', async ties => {
-    const sets = { current: 6, require: async (_set: number, feature: string) => await Promise.reject(outdatedError(feature, '/raft/t', ['old'])) }
-    await expect(checkKnown(PendingWrite.of(encodeKvCommand(txn(keyed(undefined, ties)))), sets))
-      .rejects.toThrow(/^The key or the pending id of an item needs a newer version .*: old\./)
-  })
-
   it('wait for both their date and their key', () => {
     const q = new Driver()
     q.run(txn(keyed('a'), keyed('a', { at: 100 }), keyed('a', { at: 200 })))
@@ -213,10 +204,10 @@ describe('items with keys and pending ids', () => {
     expect(ready).toEqual([[4], [4, 5], [4, 5, 6]])
   })
 
-  it('need command set 7, and survive the log', () => {
+  it('survive the log', () => {
     for (const ties of [{ key: value }, { pendingId: value, at: 5 }, { key: value, pendingId: bytes('p'), id: bytes('i'), delay: 3 }]) {
       const command = txn({ type: 'push', queue, value, priority: 2, delay: 0, ...ties })
-      expect([neededSet(command), decodeKvCommand(encodeKvCommand(command))]).toEqual([7, command])
+      expect(decodeKvCommand(encodeKvCommand(command))).toEqual(command)
     }
   })
 })

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { neededSet } from '../../../src/kv/definitions/kv-command.js'
 import { ITEM_TABLES } from '../../../src/kv/commands/queue-codec.js'
 import { DUE_ROWS } from '../../../src/kv/rules/clock.js'
 import { decodeExtras, decodeNotes } from '../../../src/kv/rules/queue-extras.js'
@@ -10,7 +9,7 @@ import { MemoryKv, MemoryView } from '../../machine/memory-view.js'
 import { Driver, fail, keys, push, queue, txn, value, wakes } from '../../machine/queue-driver.js'
 import { ScheduledQueueModel } from '../../machine/scheduled-queue-model.js'
 import type { Applied } from '../../machine/memory-view.js'
-import type { KvCommand, TakeClaim, TxnOp } from '../../../src/kv/commands/kv-types.js'
+import type { TakeClaim, TxnOp } from '../../../src/kv/commands/kv-types.js'
 import type { ItemTable } from '../../../src/kv/commands/queue-codec.js'
 
 /** Runs a random command on the machine and on the model. */
@@ -172,11 +171,6 @@ describe('queues with priorities, delays and limits', () => {
       q.now++
       expect(q.run({ type: 'tick' }).ok).toBe(true)
     }
-  })
-
-  it('need command set 4 for everything new', () => {
-    const commands: KvCommand[] = [txn(push()), fail(1, 1), { type: 'queue-limit', queue }, { type: 'revoke', leases: [1], expired: true, noted: true }]
-    expect(commands.map(neededSet)).toEqual([4, 4, 4, 4])
   })
 })
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { encodeKvCommand, neededSet } from '../../../src/kv/definitions/kv-command.js'
+import { encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { MIN_RESULT_ALLOWANCE, QUOTA_KEY, quotaAt } from '../../../src/kv/rules/quota-record.js'
 import { encodeConfiguration } from '../../../src/raft/configuration.js'
@@ -33,8 +33,7 @@ function withQuota (limits: QuotaLimits): MemoryKv {
 }
 
 describe('a quota', () => {
-  it('needs command set 5, and leaves no trace when it is removed', () => {
-    expect([set({}), { type: 'quota-count', limit: 1 } as const].map(neededSet)).toEqual([5, 5])
+  it('leaves no trace when it is removed', () => {
     const [kv, plain] = [withQuota({ keys: 5 }), new MemoryKv()]
     for (const one of [kv, plain]) one.apply(kvPut('a', '1'))
     kv.apply(set({}))

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { neededSet } from '../../../src/kv/definitions/kv-command.js'
 import { decodeCounters, encodeCounters, MAX_COUNT } from '../../../src/kv/rules/queue-rows.js'
 import { Driver, keys, push, queue, txn, value } from '../../machine/queue-driver.js'
 
@@ -63,7 +62,6 @@ describe('the floor of sequences', () => {
     const earlier = { type: 'raise', revision: HIGH } as const
     q.run(earlier)
     expect(pushTo(q)).toBe(1)
-    expect([neededSet(earlier), neededSet(restore)]).toEqual([1, 9])
   })
 
   it('rises in a namespace that is over its quota', () => {

@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../src/machine/index.js'
+import { decodeKvCommand, encodeKvCommand } from '../../../src/kv/index.js'
 import { LeaseTable } from '../../../src/kv/rules/lease-table.js'
 import { decodeLease, encodeLease } from '../../../src/kv/rules/leases.js'
 import { grantsLease, rightsForCommand } from '../../../src/access/kv-rights.js'
 import { holderName } from '../../../src/access/lease-rights.js'
 import { numberedKey } from '../../../src/recipes/shared/names.js'
 import { MemoryKv } from '../../machine/memory-view.js'
-import type { KvCommand } from '../../../src/machine/index.js'
+import type { KvCommand } from '../../../src/kv/index.js'
 
 const prefix = Uint8Array.of(0, 97, 0)
 const claim = (n: number): Uint8Array => new Uint8Array(16).fill(n)
@@ -16,21 +16,21 @@ const cancel = (n: number): KvCommand => ({ type: 'line-cancel', claim: claim(n)
 let kv: MemoryKv
 beforeEach(() => { kv = new MemoryKv() })
 
-it('a grant with a claim needs set 12, and is refused if a lease has that claim', () => {
+it('a grant with a claim is refused if a lease has that claim', () => {
   const grant: KvCommand = { type: 'grant', ttl: 100, claim: claim(7) }
-  expect([decodeKvCommand(encodeKvCommand(grant)), neededSet(grant)]).toEqual([grant, 12])
+  expect(decodeKvCommand(encodeKvCommand(grant))).toEqual(grant)
   kv.apply(encodeKvCommand(grant), 0)
   kv.apply(encodeKvCommand(grant), 0)
   expect([...kv.leases().keys()]).toEqual([1])
 })
 
 describe('the commands of a line', () => {
-  it('keep their encoding, and need set 4', () => {
+  it('keep their encoding', () => {
     expect([...encodeKvCommand(join(7))]).toEqual([64, 0, ...claim(7), 100, 1, 1, 112, 3, 0, 97, 0, 7])
     expect([...encodeKvCommand(cancel(7))]).toEqual([64, 1, ...claim(7), 100])
     for (const command of [join(7), cancel(7)]) {
       expect(decodeKvCommand(encodeKvCommand(command))).toEqual(command)
-      expect([neededSet(command), grantsLease(command)]).toEqual([4, true])
+      expect(grantsLease(command)).toBe(true)
     }
     expect(rightsForCommand(join(7))).toEqual([{ role: 'write', span: { from: prefix, to: Uint8Array.of(0, 97, 1) } }])
   })

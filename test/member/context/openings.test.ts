@@ -1,9 +1,8 @@
 import { beforeEach, expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { Openings } from '../../../src/member/context/openings.js'
 import { ManualClock, quiet } from '../../formation/clock.js'
 
-const RANKS: Record<string, number> = { '/locks': 9, '/calls': 2 }
+const RANKS: Record<string, number> = { '/locks': 90_000, '/calls': 20_000, '/x': 61_010, '/y': 61_030, '/z': 61_020 }
 let scheduler: { upkeepDelayMs: number, promote: (namespace: string | undefined) => void }
 let promoted: string | undefined
 let openings: Openings
@@ -20,7 +19,7 @@ beforeEach(() => {
 
 async function open (namespace: string, signal?: AbortSignal): Promise<void> {
   await openings.run(namespace, async () => {
-    const { promise, resolve } = defer()
+    const { promise, resolve } = Promise.withResolvers<void>()
     begun.set(namespace, resolve)
     await promise
   }, signal)
@@ -43,6 +42,12 @@ it('opens first what callers wait for, then what was in use, then what founders 
   await endAll()
   expect([...begun.keys()]).toEqual(['/f', '/locks', '/calls', '/e', '/a', '/b', '/c', '/d'])
   expect(openings.hasBacklog).toBe(false)
+})
+
+it('opens namespaces that were used at about the same time by their names, as the other nodes do', async () => {
+  for (const namespace of ['/calls', '/z', '/x', '/y']) void open(namespace)
+  await endAll()
+  expect([...begun.keys()]).toEqual(['/x', '/y', '/z', '/calls'])
 })
 
 it('lets only the opening that is most in use pass the upkeep of others', async () => {

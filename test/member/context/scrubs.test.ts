@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { COMMAND_SET } from '../../../src/base/command-set.js'
-import { KvMachine } from '../../../src/machine/index.js'
+import { KvMachine } from '../../../src/kv/index.js'
 import { verdictOf } from '../../../src/member/damage/comparison.js'
 import { disputeAfter } from '../../../src/member/damage/dispute.js'
 import { Scrubber } from '../../../src/member/damage/scrubber.js'
@@ -41,7 +40,7 @@ describe('the scrubs of a node', () => {
 
 describe('a member', () => {
   /** Opens a machine with two rows. `loseRow` damages it. */
-  async function member (limits: ScrubLimits, { leading = false, commandSet = COMMAND_SET, isDamaged = false, ageMs = 0 } = {}) {
+  async function member (limits: ScrubLimits, { leading = false, isDamaged = false, ageMs = 0 } = {}) {
     const clock = new ManualClock()
     const store = new MemoryOrderedStore()
     const scrubs = new Scrubs(clock, { intervalMs: INTERVAL_MS, ...limits })
@@ -61,7 +60,7 @@ describe('a member', () => {
     const group: Partial<GroupHandle> = {
       self: 'A.1',
       namespace: NAMESPACE,
-      status: () => ({ ...status, configuration: { ...status.configuration, commandSet } }),
+      status: () => status,
       mark: async () => events.push('mark'),
       stopDamaged: ({ message }) => { events.push(message) }
     }
@@ -83,8 +82,8 @@ describe('a member', () => {
     expect(events).toEqual([expect.stringContaining('it has 1 rows, and should have 2')])
   })
 
-  it.each([{ leading: false }, { leading: true, commandSet: 1 }])('scrubs alone in each interval if there are no marks: %o', async role => {
-    const { clock, events, loseRow, scrubber } = await member({}, role)
+  it('scrubs alone in each interval if there are no marks', async () => {
+    const { clock, events, loseRow, scrubber } = await member({})
     await clock.advance(1.5 * INTERVAL_MS)
     expect(events).toEqual([])
     await loseRow()

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
-import { InvalidArgumentError, MembershipError, UnavailableError } from '../../../src/errors.js'
+import { MembershipError, UnavailableError } from '../../../src/errors.js'
 import { CommandSets } from '../../../src/member/membership/command-sets.js'
 import { statusOf } from '../../formation/group.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
@@ -154,12 +154,5 @@ describe('a follower', () => {
     }
     await clock.advance(0)
     expect(told).toHaveLength(2)
-  })
-
-  it('leaves a leader of the first version alone after its refusal', async () => {
-    refusals = [new InvalidArgumentError('The request holds nothing that this version knows')]
-    on('B.1')
-    await clock.advance(600_000)
-    expect(told).toHaveLength(1)
   })
 })

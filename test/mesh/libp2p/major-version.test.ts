@@ -2,9 +2,11 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serviceCapabilities } from '@libp2p/interface'
+import { createLibp2p } from 'libp2p'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { InvalidArgumentError } from '../../../src/errors.js'
-import { LIBP2P_MAJOR, withLibp2pCheck, withModuleChecks } from '../../../src/mesh/libp2p/major-version.js'
+import { LIBP2P_LOWEST, withLibp2pCheck, withModuleChecks } from '../../../src/mesh/libp2p/major-version.js'
+import type { Registrar } from '@libp2p/interface-internal'
 import type { Libp2pOptions } from 'libp2p'
 
 let project: string
@@ -26,17 +28,24 @@ async function install (name: string, version: string, major: number, instance: 
   await writeFile(join(folder, 'dist/src/inner/class.js'), `export ${String(instance.constructor)}`)
 }
 
-it('expects the major version that the package depends on', async () => {
-  const { dependencies } = JSON.parse(await readFile(new URL('../../package.json', import.meta.url), 'utf8')) as { dependencies: Record<string, string> }
-  for (const name of ['libp2p', '@libp2p/interface']) expect(dependencies[name]).toMatch(new RegExp(`^\\^${LIBP2P_MAJOR}\\.`))
+it('expects the range that the package depends on', async () => {
+  const { dependencies } = JSON.parse(await readFile(new URL('../../../package.json', import.meta.url), 'utf8')) as { dependencies: Record<string, string> }
+  expect(dependencies['libp2p']).toBe(`^${LIBP2P_LOWEST}`)
 })
 
 describe('the check of a node', () => {
   class ConnectionManager { openStream (): void {} }
-  const components = { registrar: { use: () => {} }, connectionManager: new ConnectionManager() }
+  const used: unknown[] = []
+  const registrar = { use: (middleware: unknown) => used.push(middleware), unuse: () => used.pop(), getMiddleware: () => used }
+  const components = { registrar, connectionManager: new ConnectionManager() }
   const makeService = withLibp2pCheck(() => 'service')
 
-  it('accepts libp2p 3', async () => {
+  it('accepts the installed libp2p, and leaves no middleware in it', async () => {
+    const middleware = withLibp2pCheck((real: { registrar: Registrar, connectionManager: object }) => real.registrar.getMiddleware('/chat'))
+    expect((await createLibp2p({ start: false, services: { middleware } })).services.middleware).toEqual([])
+  })
+
+  it('accepts a later libp2p 3', async () => {
     await install('libp2p', '3.9.0', 3, components.connectionManager)
     expect(makeService(components)).toBe('service')
   })
@@ -44,11 +53,13 @@ describe('the check of a node', () => {
   it('refuses a later major version, although it has the same methods', async () => {
     await install('libp2p', '4.0.1', 4, components.connectionManager)
     expect(() => makeService(components)).toThrow(InvalidArgumentError)
-    expect(() => makeService(components)).toThrow('Cannot add raft() to a node of libp2p 4.0.1: raftmesh needs libp2p 3. Install libp2p@3')
+    expect(() => makeService(components)).toThrow('Cannot add raft() to a node of libp2p 4.0.1: raftmesh needs libp2p 3.5.2 or a later version of 3')
   })
 
-  it('refuses an earlier major version without its files, as in a bundle', () => {
-    expect(() => makeService({ registrar: {}, connectionManager: {} })).toThrow('a node of a libp2p before version 3: raftmesh needs libp2p 3')
+  it.each([
+    ['2', {}], ['3.3, which never calls a middleware for all protocols', { ...registrar, getMiddleware: () => [] }]
+  ])('refuses libp2p %s, also without its files', (_, older) => {
+    expect(() => makeService({ ...components, registrar: older })).toThrow(/a node of a libp2p before 3\.5\.2: .* Install libp2p@\^3\.5\.2/)
   })
 
   it('accepts libp2p 3 in a project that also has another major version', async () => {

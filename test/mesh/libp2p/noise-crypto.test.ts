@@ -1,4 +1,3 @@
-import '../../../src/base/polyfill.js'
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { generateKeyPair } from '@libp2p/crypto/keys'

@@ -1,4 +1,3 @@
-import '../../../src/base/polyfill.js'
 import { randomBytes } from 'node:crypto'
 import { Socket } from 'node:net'
 import { generateKeyPair } from '@libp2p/crypto/keys'

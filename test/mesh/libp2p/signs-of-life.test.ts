@@ -1,8 +1,7 @@
 import { Socket } from 'node:net'
-import { TypedEventEmitter } from 'main-event'
 import { expect, it } from 'vitest'
 import { sendSignsOfLife } from '../../../src/mesh/libp2p/signs-of-life.js'
-import type { Connection, Libp2pEvents } from '@libp2p/interface'
+import type { Connection } from '@libp2p/interface'
 
 /** Returns the number of signs that a node sends while it reads this many bytes every 50 ms, for five seconds. */
 function signsFor (bytes: number, isResponding: boolean): number {
@@ -10,7 +9,7 @@ function signsFor (bytes: number, isResponding: boolean): number {
   const socket = Object.defineProperty(new Socket(), 'bytesWritten', { get: () => written })
   const muxer = { status: 'open', sendFrame: () => { signs++; written += 30 } }
   const connection = { status: 'open', multiplexer: '/yamux/1.0.0', maConn: { socket }, muxer } as unknown as Connection
-  sendSignsOfLife({ events: new TypedEventEmitter<Libp2pEvents>(), connectionManager: { getConnections: () => [connection] } }, { now: () => now })
+  sendSignsOfLife(connection, { now: () => now })
   for (; now < 5_000; now += 50) {
     if (isResponding) written++
     socket.emit('data', new Uint8Array(bytes))

@@ -61,7 +61,7 @@ interface TestNode {
   readonly introductions: Introductions
   readonly bootstrap: string[]
   readonly members: string[]
-  isOld?: boolean
+  isPlainRelay?: boolean
 }
 
 let clock: ManualClock
@@ -78,9 +78,9 @@ async function addNode (): Promise<TestNode> {
   const dialer = new PeerDialer(world.components, clock)
   const [bootstrap, members]: string[][] = [[], []]
   const request = async (to: PeerId, { introduce, dialBack }: Request): Promise<object> => {
-    const { introductions: theirs, isOld } = nodes.find(node => node.id.equals(to)) as TestNode
+    const { introductions: theirs, isPlainRelay } = nodes.find(node => node.id.equals(to)) as TestNode
     sent.push(dialBack !== undefined ? 'dial back' : introduce?.record === undefined ? 'question' : 'pass on')
-    if (isOld === true) throw new UnknownNamespaceError('This node does not host that')
+    if (isPlainRelay === true) throw new UnknownNamespaceError('This node does not host that')
     if (dialBack !== undefined) await theirs.dialBack(name, dialBack)
     return introduce === undefined ? {} : { introduction: await theirs.introduce(name, introduce) }
   }
@@ -231,8 +231,8 @@ describe('two nodes that are connected to a third one', () => {
     })
   })
 
-  it('are not held up by a third node of an older version', async () => {
-    middle.isOld = true
+  it('are not held up by a third node that does not know the request', async () => {
+    middle.isPlainRelay = true
     const opening = dial()
     await clock.advance(0)
     a.world.dials[0].refuse()

@@ -31,8 +31,6 @@ class Mesh {
   readonly spoiled = new Set<string>()
   /** The records that any node has taken in. */
   readonly learned: Uint8Array[] = []
-  /** Peers that do not know `Meet.forming`. */
-  readonly older = new Set<string>()
   /** The namespaces that every node says it hosts, when it is asked by name. */
   readonly hosted = new Set<string>()
   /** The names in each request that has some. */
@@ -80,8 +78,8 @@ class Mesh {
           }
           this.requests.push(body.meet?.places.length ?? 0)
           if (body.meet?.forming !== undefined) this.names.push(body.meet.forming.names)
-          const forming = this.older.has(to.toString()) ? undefined : body.meet?.forming
-          const met = await this.nodes.get(to.toString())?.answer(name, { ...body, meet: { ...body.meet, forming } } as never) as Met
+          const forming = body.meet?.forming
+          const met = await this.nodes.get(to.toString())?.answer(name, body as never) as Met
           return { id: 1, met: { ...met, hosted: forming && Uint8Array.from(forming.names, each => Number(this.hosted.has(each))) } }
         }
       }
@@ -601,17 +599,6 @@ describe('a question about several forming namespaces', () => {
     one.leave(closed)
     expect(await answers).toEqual([undefined, { dormant: false, peers: [] }])
     expect(mesh.names).toEqual([['/raft/open']])
-  })
-
-  it('is sent to an older peer only once for each connection', async () => {
-    const presences = [presence('/raft/x')]
-    const [one] = await connect(presences)
-    mesh.older.add(b.toString())
-    expect(await ask(one, presences)).toEqual([undefined])
-    expect(one.askTogether(b.toString(), presences[0], options)).toBeUndefined()
-    mesh.older.clear()
-    mesh.connect(a, b)
-    expect(await ask(one, presences)).toEqual([{ dormant: false, peers: [] }])
   })
 
   it('is not sent to a peer that has reported the namespace, or that is not connected', async () => {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { MalformedFrameError } from '../../../src/errors.js'
 import { SharedQuestions } from '../../../src/mesh/peers/shared-questions.js'
 import { decodeCommandFrame } from '../../../src/wire/command/commands.js'
@@ -24,7 +23,7 @@ class Asker {
     clock: this.clock,
     gatherMs: () => GATHER_MS,
     send: async (peer, subjects) => {
-      const { promise, resolve, reject } = defer<Absence[]>()
+      const { promise, resolve, reject } = Promise.withResolvers<Absence[]>()
       const respond = (...peers: string[]): void => { resolve(subjects.map(() => ({ dormant: false, peers }))) }
       this.requests.push({ peer, names: subjects.map(({ name }) => name), respond, fail: reject })
       return await promise

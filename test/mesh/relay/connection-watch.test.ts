@@ -14,14 +14,14 @@ const QUIET_MS = 2_000
 const peer = await newPeer()
 
 /** A watched peer. It responds to probes and dials unless it is paused. */
-function watchedPeer (quietMs = QUIET_MS) {
+function watchedPeer (kind: 'relay' | 'bootstrap' = 'relay') {
   const clock = new ManualClock()
   const events = new TypedEventEmitter<Libp2pEvents>()
   let running = Promise.resolve()
   const connect = () => {
     const connection = {
       remotePeer: peer, direct: true, direction: 'outbound', status: 'open', isSilent: false, probes: 0, maConn: { socket: { bytesRead: 0 } },
-      timeline: { open: clock.wall() },
+      streams: [], timeline: { open: clock.wall() },
       newStream: async () => {
         connection.probes++
         await (connection.isSilent ? new Promise(() => {}) : running)
@@ -52,7 +52,7 @@ function watchedPeer (quietMs = QUIET_MS) {
   const context = { components, clock, log: defaultLogger().forComponent('test'), signal: new AbortController().signal }
   const silences: boolean[] = []
   const watch: ConnectionWatch = new ConnectionWatch(context, silent => { reported.push(silent) }, () => { silences.push(watch.isSilent(String(peer))) })
-  watch.watch(peer, quietMs)
+  watch.watch(peer, kind)
   const pause = (): (() => void) => {
     const { promise, resolve } = Promise.withResolvers<void>()
     running = promise
@@ -120,7 +120,7 @@ describe('ConnectionWatch', () => {
   })
 
   it('does not wait for the quiet time when another connection has failed', async () => {
-    const { clock, events, connections, states } = watchedPeer(60_000)
+    const { clock, events, connections, states } = watchedPeer('bootstrap')
     connections[0].isSilent = true
     events.safeDispatchEvent<Partial<Connection>>('connection:close', { detail: { direct: true, status: 'aborted' } })
     await clock.advance(4_000)

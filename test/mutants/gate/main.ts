@@ -1,3 +1,4 @@
+import '../../../src/base/polyfill.js'
 import { readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
 import { Deadlines } from '../../../src/base/async/signals.js'
-import { defer } from '../../../src/base/async/deferred.js'
 import { closeNamespaces } from '../../../src/node/stop/close-namespaces.js'
 import { ManualClock } from '../support/manual-clock.js'
 
@@ -11,7 +10,7 @@ describe('a node that stops with many namespaces', () => {
   it('closes a few at a time, those that it leads first, and all others when its peers take too long', async () => {
     const clock = new ManualClock()
     const closing: number[] = []
-    const ends = Array.from({ length: 1_000 }, () => defer())
+    const ends = Array.from({ length: 1_000 }, () => Promise.withResolvers<void>())
     const hosts = ends.map(({ promise }, i) => ({ ...IDLE, leading: i >= 800, stop: async () => { closing.push(i); await promise } }))
     const [onError, onDone] = [vi.fn(), vi.fn()]
     const done = closeNamespaces(hosts, { deadlines: new Deadlines(clock), share: UNLIMITED_SHARE, onError }).then(onDone)
@@ -30,7 +29,7 @@ describe('a node that stops with many namespaces', () => {
   it('hands over the namespaces in use first, and closes them last, unless their votes must move', async () => {
     const clock = new ManualClock()
     const events: string[] = []
-    const handedOver = defer()
+    const handedOver = Promise.withResolvers<void>()
     const host = (name: string, facts: object): Parameters<typeof closeNamespaces>[0][number] => ({
       ...IDLE, ...facts,
       handOver: async () => {

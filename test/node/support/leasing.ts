@@ -1,5 +1,5 @@
 import { NotLeaderError } from '../../../src/errors.js'
-import { decodeKvCommand } from '../../../src/machine/index.js'
+import { decodeKvCommand } from '../../../src/kv/index.js'
 import { encodeKvResult } from '../../../src/kv/definitions/kv-result.js'
 import { LeaseKeeper } from '../../../src/kv/leader/lease-keeper.js'
 import { ManualClock } from './manual-clock.js'

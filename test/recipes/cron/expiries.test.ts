@@ -82,7 +82,7 @@ it.each([
 ])('keeps the limit of a job with %s when an older client writes the job again', async (_, schedule) => {
   await add({ maxExpiries: 1, schedule: schedule() })
   await world.start('j')
-  await world.run(leader.setJson(jobKey('j'), { ...await world.run(leader.getJson<object>(jobKey('j'))), maxExpiries: undefined }))
+  await world.run(leader.json().set(jobKey('j'), { ...await world.run(leader.json<object>().get(jobKey('j'))), maxExpiries: undefined }))
   expect([await world.run(leader.cron.get('j')), ...await world.run(leader.cron.list())]).toMatchObject([{ maxExpiries: 1 }, { maxExpiries: 1 }])
   await startVictims(2)
   await world.until(() => warnings.length > 0)

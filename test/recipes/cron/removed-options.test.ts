@@ -38,15 +38,10 @@ it('the delivery cannot be removed', async () => {
   await expect(world.run(client.cron.update('j', { delivery: null as never }))).rejects.toThrow('delivery must be one of')
 })
 
-it.each([[0, 0], [false, 0], [2, 2]])('retries: %s sets max to %i', async (given, max) => {
-  const retries = given as never
-  expect((await world.run(client.cron.add({ name: 'new', ...required, retries }))).retries.max).toBe(max)
-  await world.run(client.cron.add({ name: 'j', ...required, ...optional }))
-  expect((await world.run(client.cron.update('j', { retries }))).retries).toEqual({ max, backoff: 2, maxBackoff: 3 })
-})
-
-it.each([true, -1, Infinity])('retries: %s is refused', async given => {
+it.each([true, false, 0, 2])('retries: %s is refused', async given => {
   await expect(world.run(client.cron.add({ name: 'j', ...required, retries: given as never }))).rejects.toThrow('retries must be an object')
+  await world.run(client.cron.add({ name: 'old', ...required }))
+  await expect(world.run(client.cron.update('old', { retries: given as never }))).rejects.toThrow('retries must be an object')
 })
 
 it('the schedule cannot be removed', async () => {

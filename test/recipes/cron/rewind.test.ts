@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { silentLog } from '../../../src/base/log.js'
-import { MembershipError, NotFoundError } from '../../../src/errors.js'
+import { NotFoundError } from '../../../src/errors.js'
 import { progressKey } from '../../../src/recipes/cron/rows.js'
 import { CronWorld, job } from './support.js'
 import type { Failure } from '../../../src/base/log.js'
@@ -120,9 +120,9 @@ describe('a job whose leader had a clock that was ahead', () => {
   it('goes on if that leader had an earlier version, which records no gaps', async () => {
     await begin()
     await jump(120_000)
-    const { gaps, ...old } = await world.run(leader.getJson(progressKey('j'))) as { gaps: unknown }
+    const { gaps, ...old } = await world.run(leader.json().get(progressKey('j'))) as { gaps: unknown }
     expect(gaps).toBeDefined()
-    await world.run(leader.setJson(progressKey('j'), old))
+    await world.run(leader.json().set(progressKey('j'), old))
     await rewind()
     expect(await callsWithin(20_000)).toBe(10)
     await world.advance(150_000)
@@ -138,14 +138,6 @@ describe('a job whose leader had a clock that was ahead', () => {
     const runs = await world.run(leader.cron.history('j'))
     expect(runs.length).toBeGreaterThanOrEqual(3)
     expect(runs.filter(({ tick }) => Number(tick) > world.clock.wall())).toEqual([])
-  })
-
-  it('is not rewound while an older member could become the leader', async () => {
-    await begin()
-    await jump(HOUR)
-    leader.groupCommandSet = 5
-    await expect(rewind()).rejects.toThrow(MembershipError)
-    expect(await callsWithin(20_000)).toBe(0)
   })
 })
 

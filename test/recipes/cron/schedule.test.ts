@@ -48,12 +48,12 @@ describe('cron expressions', () => {
     ['0 9 * * * Japan', '0 9 * * *', 'Japan'],
     ['0 9 * * * Europe/Pariss', '0 9 * * *', 'Europe/Pariss']
   ])('refuse %s, and say how to give its time zone', (expression, rest, zone) => {
-    expect(() => { checkCron(expression, 'UTC') }).toThrow(`Write "${rest}", and set timeZone to "${zone}"`)
+    expect(() => { checkCron(expression, 'UTC') }).toThrow(`Write "${rest}", and set timeZone (--time-zone) to "${zone}"`)
     expect(() => { checkCron(rest, 'UTC') }).not.toThrow()
   })
 
   it.each(['CEST', 'BST', 'MSK', 'GMT+2', '+02:00'])('refuse a last field %s, and ask for the name of the zone', zone => {
-    expect(() => { checkCron(`0 9 * * * ${zone}`, 'UTC') }).toThrow('Write "0 9 * * *", and set timeZone to the IANA name')
+    expect(() => { checkCron(`0 9 * * * ${zone}`, 'UTC') }).toThrow('Write "0 9 * * *", and set timeZone (--time-zone) to the IANA name')
   })
 
   it.each(['0 9 * * * scripts/backup.sh', '0 9 * * Monday/Friday', '0 0 99 * * SAT', '0 9 * * MONDAYS', '0 99 * * MON/2', '0 9 * *', 'UTC'])('refuse %s, and name no zone', expression => {

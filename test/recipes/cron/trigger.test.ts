@@ -82,12 +82,10 @@ describe('trigger', () => {
     expect(world.calls).toHaveLength(3)
   })
 
-  it('needs command set 12 only for a paused job, and a later pause holds an ordinary run back', async () => {
+  it('holds an ordinary run back at a later pause', async () => {
     await add({ overlap: 'queue' })
-    leader.groupCommandSet = 11
     await world.run(leader.cron.trigger('j', { whilePaused: true }))
     await world.run(leader.cron.pause('j'))
-    await expect(world.run(leader.cron.trigger('j', { whilePaused: true }))).rejects.toThrow(/command set 12/)
     await world.run(world.work(leader, 'j'))
     await pass(60_000)
     expect(world.ticks()).toEqual([])

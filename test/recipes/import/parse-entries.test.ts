@@ -50,10 +50,18 @@ describe.each([
   ['a response of etcd', JSON.stringify({ header, kvs, count: 2 })],
   ['a response of etcd with sorted fields', JSON.stringify({ count: 2, header, kvs }, null, 2)]
 ])('%s', (_name, text) => {
-  it('can be UTF-8 or UTF-16, with or without a byte order mark', async () => {
-    for (const marked of [text, `\ufeff${text}`]) {
-      for (const bytes of [Buffer.from(marked), Buffer.from(marked, 'utf16le'), Buffer.from(marked, 'utf16le').swap16()]) await expectEntries(bytes, pairs)
+  it('can be UTF-8, or UTF-16 with a byte order mark, which overrides a named encoding', async () => {
+    await expectEntries(text, pairs)
+    const marked = `\ufeff${text}`
+    for (const bytes of [Buffer.from(marked), Buffer.from(marked, 'utf16le'), Buffer.from(marked, 'utf16le').swap16()]) {
+      for (const encoding of [undefined, 'windows-1252']) await expectEntries(bytes, pairs, { encoding })
     }
+  })
+
+  it('needs the encoding for UTF-16 without a mark', async () => {
+    await expectRefusal(Buffer.from(text, 'utf16le'), /Line 1 is not UTF-8.*--encoding/)
+    await expectRefusal(Buffer.from(text, 'utf16le').swap16(), /Line 1 is not UTF-8.*--encoding/)
+    await expectEntries(Buffer.from(text, 'utf16le'), pairs, { encoding: 'utf-16le' })
   })
 })
 
@@ -102,6 +110,7 @@ it('leaves out the fields that it is told to ignore', async () => {
 
 it.each([['consul', consul], ['etcd', kvs]] as const)('needs the format for lines from an export of %s', async (format, entries) => {
   await expectRefusal(linesOf(entries), `--format ${format}`)
+  await expectRefusal(linesOf(entries), `--format ${format}`, { ignoreFields: ['flags', 'create_revision', 'mod_revision', 'version'] })
   await expectEntries(linesOf(entries), pairs, { format })
 })
 
@@ -113,10 +122,11 @@ it('refuses bytes that are no text, unless their encoding is named', async () =>
   const file = Buffer.from('{"key":"a","value":"1"}\n{"key":"b","value":"5 \x80 f\xfcr"}\n', 'latin1')
   await expectRefusal(file, /Line 2 is not UTF-8.*--encoding/)
   await expectEntries(file, [['a', '1'], ['b', '5 € für']], { encoding: 'windows-1252' })
+  await expectEntries(Buffer.from('{"key":"a","value":"\x95\x5c"}', 'latin1'), [['a', '表']], { encoding: 'shift_jis' })
   await expectRefusal(file, 'The encoding "ansi" is unknown', { encoding: 'ansi' })
   await expectRefusal(Buffer.from('{"key":"a","value":"1"}\n\xc3', 'latin1'), 'Line 2 is not UTF-8')
   await expectRefusal(Buffer.from('\ufeff{"key":"a","value":"1"}\n\udc00', 'utf16le'), 'Line 2 is not UTF-16LE')
-  await expectRefusal(Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'UTF-32')
+  await expectRefusal(Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'save the file as UTF-8')
 })
 
 it('reads a long value, and closes its source when it stops early', async () => {
@@ -189,49 +199,11 @@ describe('advice', () => {
     await parseInPieces(file, Infinity, options).then(() => 'no refusal', (error: Error) => error.message)
   const rowWith = (fields: object): string => linesOf([{ key: 'a', value: base64('one'), ...fields }])
 
-  it.each([
-    { base64: true }, { base64: false }, { isBase64Encoded: true }, { b64: 1 }, { encoding: 'base64' }, { encoding: 'utf8' }, { enc: 'x' },
-    { 'Content-Encoding': 'br' }, { key_encoding: 'hex' }, { value_base64: 'Mg==' }, { binary: true }, { hex: true }, { compressed: true },
-    { encrypted: true }, { charset: 'latin1' }, { type: 'base64' }, { format: 'HEX' }, { value_hex: true }, { isBinaryData: true },
-    { meta: { encoding: 'base64' } }, { type: 'application/octet-stream;base64' }, { isBytes: true }, { format: 'b64url' }
-  ])('never leaves out %j, which says how an entry is encoded', async fields => {
-    const entry = { key: 'a', value: base64('one'), ...fields }
-    const files = [[entry], [[entry]], [{ rows: [entry] }], [{ ...fields, rows: [] }], [[{ ...entry, flags: 0 }]], [{ kvs: [{ ...kvs[0], ...fields }] }]]
-    for (const file of files) {
-      const message = await refusalOf(linesOf(file))
-      expect(message).toContain('rename "value" to "valueBase64"')
-      expect(message).not.toMatch(/ignore/i)
-    }
+  it('for an unknown field keeps the value, or decodes it', async () => {
+    expect(await refusalOf(rowWith({ type: 'x' }))).toMatch(/rename "value" to "valueBase64".*--ignore-field type \(option ignoreFields\)$/)
+    await expectEntries(rowWith({ type: 'x' }), [['a', base64('one')]], { ignoreFields: ['type'] })
+    await expectEntries(linesOf([{ key: 'a', valueBase64: base64('one'), type: 'x' }]), [['a', 'one']], { ignoreFields: ['type'] })
   })
-
-  it('asks about later entries before it leaves out a type of text', async () => {
-    expect(await refusalOf(rowWith({ type: 'string' }))).toMatch(/if it names an encoding in a later entry, rename .* Otherwise .*--ignore-field type/)
-    expect(await refusalOf(rowWith({ type: 'user' }))).not.toContain('encoding')
-  })
-
-  it('stores the decoded value once it is followed', async () => {
-    await expectEntries(linesOf([{ key: 'a', valueBase64: base64('one') }, { key: 'b', value: 'two' }]), [['a', 'one'], ['b', 'two']])
-    expect(await refusalOf(JSON.stringify([{ ...consul[0], base64: true }]))).toContain('use --format plain')
-  })
-
-  it.each([{ owner: 'ann' }, { type: 'user' }, { format: 'a4' }, { currency: 'EUR' }, { hexColor: 'ff0000' }, { reference: 7 }, { meta: { by: 'a' } }])(
-    'leaves out the harmless field %j', async fields => {
-      const [name] = Object.keys(fields)
-      expect(await refusalOf(rowWith(fields))).toMatch(new RegExp(`leave it out with --ignore-field ${name} \\(option ignoreFields\\)$`))
-      await expectEntries(rowWith(fields), [['a', base64('one')]], { ignoreFields: [name] })
-    })
-
-  it('needs the format if an ignored field says that an entry is encoded', async () => {
-    await parseInPieces(rowWith({ kind: 'text', base64: false }), Infinity, { ignoreFields: ['kind', 'base64'] })
-    await parseInPieces(linesOf([{ key: 'a', valueBase64: 'Mg==', base64: true }]), Infinity, { ignoreFields: ['base64'] })
-    await parseInPieces(rowWith({ base64: true }), Infinity, { format: 'consul', ignoreFields: ['base64'] })
-    await expectRefusal(rowWith({ kind: 'base64' }), '"kind", which seems to say', { ignoreFields: ['kind'] })
-    await expectEntries(rowWith({ kind: 'base64' }), [['a', base64('one')]], { ignoreFields: ['kind'], format: 'plain' })
-  })
-
-  it.each([
-    [{ namespace: 'team' }, 'overwrite each other'], [{ deleted: true }, 'are then stored too'], [{ expiresAt: 5 }, 'do not expire']
-  ])('says what is lost without %j', async (fields, loss) => { expect(await refusalOf(rowWith(fields))).toContain(loss) })
 
   it.each([['created by', " 'created by'"], ['$id', " \\$'id'"], ["o'clock", " 'o'\\''clock'"], ['-x', '=-x']])(
     'writes the field %s as a shell needs it', async (name, written) => {
@@ -243,15 +215,4 @@ describe('advice', () => {
     expect(await refusalOf('{"key":"b","valueBase64":"?"}')).toMatch(/or give text in "value"$/)
     expect(await refusalOf(Buffer.from('{"key":"\xc3\xbc","value":"\xfc"}', 'latin1'))).toContain('If only this line is wrong, correct it')
   })
-
-  it('names no encoding for a file with a byte order mark, which overrides it', async () => {
-    for (const file of ['\xef\xbb\xbf{"key":"\xfc"}', '\xff\xfe\0\0{\0\0\0']) {
-      expect(await refusalOf(Buffer.from(file, 'latin1'))).toMatch(/save the file as UTF-8$/)
-    }
-  })
-})
-
-it('takes the values of an export as they are, also if all of them look like base64', async () => {
-  await expectEntries(linesOf([{ key: 'a', value: base64('a token'), export: 'end' }]), [['a', base64('a token')]])
-  await expect(parseInPieces(linesOf([{ key: 'a', value: base64('a token') }]), Infinity)).rejects.toThrow('look like base64')
 })

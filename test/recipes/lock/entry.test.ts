@@ -2,7 +2,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, LockLostError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { FEW_TICKETS, MAX_LISTED_TICKETS } from '../../../src/kv/rules/wait-queue.js'
 import { CANCELLED_MS } from '../../../src/recipes/lock/entry.js'
-import { OLD_WAY_MS } from '../../../src/recipes/shared/newer-command.js'
 import { settled } from '../support/pending.js'
 import { World } from '../support/world.js'
 import type { Fate, SimClient } from '../support/client.js'
@@ -12,7 +11,6 @@ beforeEach(() => { world = new World() })
 afterEach(() => { world.close() })
 
 const sentBy = (client: SimClient): Record<string, number> => Object.fromEntries(client.sent)
-const oldClient = (): SimClient => Object.assign(world.client(), { joinsLines: false })
 
 describe('the requests of a lock', () => {
   it.each([
@@ -64,34 +62,6 @@ describe('a waiter whose lease is revoked by another', () => {
     world.group.kv.apply({ type: 'revoke', leases: [first, second], expired: false })
     await world.run(world.client().set('wakes', 'the watch'))
     await expect(world.run(waiting)).rejects.toBeInstanceOf(LockLostError)
-  })
-})
-
-describe('a group that lacks the command', () => {
-  it('refuses it once in a while, not for each lock', async () => {
-    const a = oldClient()
-    for (let i = 0; i < 3; i++) await world.run((await world.run(a.lock('x'))).release())
-    expect(sentBy(a)).toMatchObject({ 'line-join': 1, grant: 3 })
-    a.joinsLines = true
-    await world.advance(OLD_WAY_MS)
-    await world.run(a.lock('x'))
-    expect(sentBy(a)).toMatchObject({ 'line-join': 2, grant: 3 })
-  })
-
-  it('has one holder among old and new contenders, with rising tokens', async () => {
-    const tokens: number[] = []
-    let holders = 0
-    await world.run(Promise.all([oldClient(), world.client(), oldClient(), world.client(), world.client()].map(async client => {
-      for (let i = 0; i < 10; i++) {
-        await using lock = await client.lock('x')
-        expect(++holders).toBe(1)
-        tokens.push(lock.token)
-        await client.set('work', 'done')
-        holders--
-      }
-    })))
-    expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b))
-    expect(world.group.keys()).toEqual(['work'])
   })
 })
 

@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { silentLog } from '../../../src/base/log.js'
 import { ClosedError, InvalidArgumentError, NotAuthorizedError } from '../../../src/errors.js'
 import { World } from '../support/world.js'
@@ -56,7 +55,7 @@ it.each(['refused', 'unanswered'] as const)('has a leader and a standby after an
 })
 
 it('campaigns again only when the handler of a lost leadership has ended', async () => {
-  const [client, go] = [world.client(), defer()]
+  const [client, go] = [world.client(), Promise.withResolvers<void>()]
   const handler = vi.fn(obey).mockReturnValueOnce(go.promise)
   const call = client.election('e').lead('me', handler, { signal: stop.signal })
   await world.advance(1_000)

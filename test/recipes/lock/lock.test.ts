@@ -247,51 +247,44 @@ describe('a holder whose process was paused', () => {
   })
 })
 
-describe('a lock with the old commands whose requests or answers are lost', () => {
-  const fates: Fate[] = ['refused', 'lost', 'unanswered', 'late']
-  for (const fate of fates) {
-    it(`takes one ticket, and removes it: ${fate} transactions`, async () => {
-      const [a, b] = [world.client(), world.client()]
-      let left = 2
-      a.joinsLines = false
-      a.fate = what => what === 'txn' && left-- > 0 ? fate : 'done'
-      const lock = await world.run(a.lock('x'))
-      const next = b.lock('x')
-      await world.advance(5_000)
-      expect(world.group.keys()).toHaveLength(2)
-      await world.run(lock.release())
-      expect((await world.run(next)).signal.aborted).toBe(false)
-      await world.advance(5_000)
-      expect(world.group.keys()).toHaveLength(1)
-    })
+it.each<Fate>(['refused', 'lost', 'unanswered', 'late'])('a lock passes to the next client after a %s revoke', async fate => {
+  const [a, b] = [world.client(), world.client()]
+  const lock = await world.run(a.lock('x', { ttl: 3_000 }))
+  const next = b.lock('x')
+  a.fate = what => what === 'revoke' ? fate : 'done'
+  await world.run(lock.release().catch(() => { /* the outcome is unknown, and the lease ends after its ttl */ }))
+  expect(lock.signal.aborted).toBe(true)
+  expect((await world.run(next)).signal.aborted).toBe(false)
+})
 
-    it(`leaves no ticket behind if the caller gives up: ${fate} transactions`, async () => {
+describe('the ticket of a double barrier, which takes a grant and a transaction,', () => {
+  describe.each<Fate>(['refused', 'lost', 'unanswered', 'late'])('if transactions are %s,', fate => {
+    it('is taken only once', async () => {
       const a = world.client()
-      a.joinsLines = false
-      a.fate = what => what === 'txn' ? fate : 'done'
-      await expect(world.run(a.lock('x', { wait: 300 }))).rejects.toBeInstanceOf(UnavailableError)
-      await world.advance(20_000)
-      expect(world.group.keys()).toEqual([])
-      expect(world.group.kv.leases().size).toBe(0)
+      let left = 2
+      a.fate = what => what === 'txn' && left-- > 0 ? fate : 'done'
+      const first = a.doubleBarrier('x', 2).enter()
+      await world.advance(5_000)
+      expect([await settled(first), world.group.kv.leases().size]).toEqual([false, 1])
+      await world.run(Promise.all([first, world.client().doubleBarrier('x', 2).enter()]))
     })
 
-    it(`passes to the next client: a ${fate} revoke`, async () => {
-      const [a, b] = [world.client(), world.client()]
-      const lock = await world.run(a.lock('x', { ttl: 3_000 }))
-      const next = b.lock('x')
-      a.fate = what => what === 'revoke' ? fate : 'done'
-      await world.run(lock.release().catch(() => { /* the outcome is unknown, and the lease ends after its ttl */ }))
-      expect(lock.signal.aborted).toBe(true)
-      expect((await world.run(next)).signal.aborted).toBe(false)
+    it('is not left behind by a caller that gives up', async () => {
+      const a = world.client()
+      a.fate = what => what === 'txn' ? fate : 'done'
+      const stop = new AbortController()
+      world.clock.setTimer(300, () => { stop.abort(new Error('given up')) })
+      await expect(world.run(a.doubleBarrier('x', 2).enter({ signal: stop.signal }))).rejects.toThrow('given up')
+      await world.advance(20_000)
+      expect([world.group.keys(), world.group.kv.leases().size]).toEqual([[], 0])
     })
-  }
+  })
 
   it('leaves a lease whose grant was not answered to its ttl', async () => {
     const a = world.client()
-    a.joinsLines = false
     let left = 2
     a.fate = what => what === 'grant' && left-- > 0 ? 'unanswered' : 'done'
-    await world.run(a.lock('x'))
+    await world.run(a.doubleBarrier('x', 1).enter())
     expect(world.group.kv.leases().size).toBe(3)
     await world.advance(20_000)
     expect(world.group.kv.leases().size).toBe(1)
@@ -299,9 +292,8 @@ describe('a lock with the old commands whose requests or answers are lost', () =
 
   it('requests a lease at most three times', async () => {
     const a = world.client()
-    a.joinsLines = false
     a.fate = what => what === 'grant' ? 'unanswered' : 'done'
-    await expect(world.run(a.lock('x'))).rejects.toBeInstanceOf(UnknownOutcomeError)
+    await expect(world.run(a.doubleBarrier('x', 1).enter())).rejects.toBeInstanceOf(UnknownOutcomeError)
     expect(a.sent.get('grant')).toBe(3)
   })
 })

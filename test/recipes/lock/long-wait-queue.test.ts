@@ -22,11 +22,10 @@ afterEach(() => { world.close() })
 
 const sleep = async (ms: number): Promise<void> => { await new Promise<void>(resolve => { world.clock.setTimer(ms, resolve) }) }
 
-/** Runs participants that arrive one after the other. Every third one uses the old commands. */
+/** Runs participants that arrive one after the other. */
 async function arrive (count: number, run: (client: SimClient) => Promise<void>): Promise<void> {
   await world.run(Promise.all(Array.from({ length: count }, async (_, i) => {
     const client = world.client()
-    client.joinsLines = i % 3 > 0
     await sleep(i)
     await run(client)
   })))
@@ -78,21 +77,15 @@ describe('a participant of a long line gets only a few rows and events', () => {
   })
 })
 
-it('keeps the order of tickets whose keys were created long after their leases', async () => {
+it('a participant whose key was created long after its lease counts those that came in between', async () => {
   const slow = world.client()
-  slow.joinsLines = false
   slow.fate = what => what === 'txn' ? 'refused' : 'done'
-  const late = slow.lock('x', LONG)
+  const late = slow.doubleBarrier('x', 2).enter(LONG)
   await world.advance(200)
-  const first = await world.run(world.client().lock('x', LONG))
+  const first = world.client().doubleBarrier('x', 2).enter(LONG)
   for (let i = 0; i < 70; i++) await world.run(world.client().set('k', 'v'))
   slow.fate = () => 'done'
-  const order: string[] = []
-  void late.then(() => order.push('acquired'))
-  await world.advance(5_000)
-  order.push('released')
-  await world.run(Promise.all([first.release(), late]))
-  expect(order).toEqual(['released', 'acquired'])
+  expect(await world.run(Promise.all([first, late]))).toHaveLength(2)
 })
 
 it('gives no permit to a crowd with another number of permits', async () => {

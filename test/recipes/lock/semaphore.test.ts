@@ -51,12 +51,11 @@ describe('semaphore', () => {
     expect((await world.run(other.acquire())).signal.aborted).toBe(false)
   })
 
-  it.each([[12, 3], [12, 70], [11, 3]])('refuses only the caller with another number (set %i, %i users)', async (groupCommandSet, users) => {
-    const client = () => Object.assign(world.client(), { groupCommandSet })
+  it.each([3, 70])('refuses only the caller with another number (%i users)', async users => {
     await take(5)
     const results = { right: new Set<string>(), wrong: new Set<string>() }
     const use = async (permits: number, times: number, outcomes: Set<string>): Promise<void> => {
-      const semaphore = client().semaphore('s', permits)
+      const semaphore = world.client().semaphore('s', permits)
       for (let i = 0; i < times; i++) {
         outcomes.add(await semaphore.acquire().then(async permit => { await permit.release(); return 'held' }, (error: Error) => error.name))
       }
@@ -113,9 +112,8 @@ describe('semaphore', () => {
 describe('a semaphore with many permits', () => {
   const PERMITS = 70
 
-  it.each([13, 12])('admits the first callers and no others, in a group with command set %i', async groupCommandSet => {
-    if (groupCommandSet < 13) world.group.calls = 'unknown'
-    const clients = [0, 1, 2].map(() => Object.assign(world.client(), { groupCommandSet }))
+  it('admits the first callers and no others', async () => {
+    const clients = [0, 1, 2].map(() => world.client())
     const held: Permit[] = []
     const all = Array.from({ length: 100 }, async (_, i) => held.push(await clients[i % 3].semaphore('s', PERMITS).acquire()))
     await world.advance(20_000)

@@ -62,15 +62,11 @@ describe('the option wait', () => {
   })
 
   it('does not report other clients if the group could not be reached', async () => {
-    const [a, b] = [world.client(), world.client()]
-    a.propose = async () => { throw new UnavailableError('no reachable peer serves /raft/simulated') }
-    b.joinsLines = false
-    b.failing = type => type === 'rows'
-    for (const client of [a, b]) {
-      const failure: unknown = await world.run(client.lock('x', { wait: 0 }).catch((error: unknown) => error))
-      expect(failure).toBeInstanceOf(UnavailableError)
-      expect(failure).not.toBeInstanceOf(WaitOverError)
-    }
+    const client = world.client()
+    client.propose = async () => { throw new UnavailableError('no reachable peer serves /raft/simulated') }
+    const failure: unknown = await world.run(client.lock('x', { wait: 0 }).catch((error: unknown) => error))
+    expect(failure).toBeInstanceOf(UnavailableError)
+    expect(failure).not.toBeInstanceOf(WaitOverError)
     expect(world.group.keys()).toEqual([])
   })
 

@@ -39,7 +39,7 @@ describe('consume', () => {
     finish()
     stop.abort()
     await world.run(working)
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
     expect(seen).toHaveLength(1)
   })
 
@@ -101,7 +101,7 @@ describe('consume', () => {
     stop.abort()
     await world.run(working)
     expect(seen).toHaveLength(8)
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
     // Each item knows that it is done, so this sends nothing.
     for (const item of seen) await world.run(item.ack())
     expect(client.sent.get('queue-ack')).toBe(fate === 'done' ? 1 : 2)
@@ -122,7 +122,7 @@ describe('consume', () => {
     stop.abort()
     finish()
     await world.run(working)
-    expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 1, taken: 0, dead: 0 })
     await expect(world.run(seen[1].ack())).rejects.toBeInstanceOf(LockLostError)
   })
 
@@ -133,7 +133,7 @@ describe('consume', () => {
     const { promise: finished, resolve: finish } = open()
     const working = q.consume(async item => { if (text(item) === 'slow') await finished }, { concurrency: 2, signal: stop.signal })
     await world.advance(1_000)
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 1, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 1, dead: 0 })
     stop.abort()
     finish()
     await world.run(working)
@@ -154,7 +154,7 @@ describe('consume', () => {
     stop.abort()
     await world.run(working)
     expect(tries).toEqual(['bad', 'bad', 'bad', 'bad', 'bad', 'good'])
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 1 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 1 })
   })
 
   it('waits longer before each attempt, and takes no other item meanwhile', async () => {
@@ -169,7 +169,7 @@ describe('consume', () => {
     const pauses = [1_000, 2_000, 4_000, 8_000]
     for (let i = 1; i <= pauses.length; i++) {
       await world.advance((pauses[i - 1] ?? 0) - 200)
-      expect(await world.run(q.length())).toEqual({ ready: 1, taken: 1, dead: 0 })
+      expect(await world.run(q.counts())).toMatchObject({ ready: 1, taken: 1, dead: 0 })
       expect(times).toHaveLength(i)
       await world.until(() => times.length > i)
     }
@@ -192,7 +192,7 @@ describe('consume', () => {
     await world.advance(60_000)
     stop.abort()
     await world.run(working)
-    const { ready, taken, dead } = await world.run(q.length())
+    const { ready, taken, dead } = await world.run(q.counts())
     expect({ ready, taken, all: done.size + dead }).toEqual({ ready: 0, taken: 0, all: 100 })
   })
 
@@ -243,7 +243,7 @@ describe('consume', () => {
       }, { concurrency: 2, signal: stop.signal })
       await world.advance(3_600_000)
       expect(calls).toBe(5)
-      expect(await world.run(world.client().queue('q').length())).toEqual({ ready: 0, taken: 0, dead: 1 })
+      expect(await world.run(world.client().queue('q').counts())).toMatchObject({ ready: 0, taken: 0, dead: 1 })
       stop.abort()
       await world.run(working)
       expect(unhandled).toEqual([])
@@ -257,7 +257,7 @@ describe('consume', () => {
     const q = world.client().queue('q')
     await world.run(q.push('x'))
     await expect(world.run(q.consume(undefined as never, { signal: AbortSignal.timeout(60_000) }))).rejects.toBeInstanceOf(InvalidArgumentError)
-    expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 1, taken: 0, dead: 0 })
   })
 
   it('continues after transient errors, and fails after others', async () => {
@@ -315,7 +315,7 @@ describe('consume', () => {
       stop.abort()
       await world.run(Promise.all(working))
       expect(twice, `seed ${seed}`).toEqual([])
-      expect(await world.run(producer.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+      expect(await world.run(producer.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
     }
   })
 })

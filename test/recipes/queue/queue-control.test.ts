@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { BusyError, InvalidArgumentError, LockLostError, MembershipError, NoLeaderError } from '../../../src/errors.js'
+import { BusyError, InvalidArgumentError, LockLostError, NoLeaderError, NotAuthorizedError } from '../../../src/errors.js'
 import { FinalError } from '../../../src/recipes/queue/queue.js'
 import { World } from '../support/world.js'
 import type { ConsumeOptions, Queue, QueueItem } from '../../../src/recipes/queue/queue.js'
@@ -206,17 +206,15 @@ describe('failures', () => {
     expect([seen, await world.run(q.counts())]).toEqual([['a', 'b', 'b'], { ...EMPTY, dead: 1 }])
   })
 
-  it('are released after their back-off in a group that cannot keep them', async () => {
+  it('are released by a consumer that may not report them', async () => {
     const client = world.client()
     client.fate = what => {
-      if (what === 'queue-fail') throw new MembershipError('too old')
+      if (what === 'queue-fail') throw new NotAuthorizedError('no role')
       return 'done'
     }
     await pushAll('a')
     let tries = 0
     start(() => { if (++tries === 1) throw new Error('no') }, { retry: { delay: '5s', jitter: 0 } }, client)
-    await world.advance(4_000)
-    expect(tries).toBe(1)
     await world.advance(2_000)
     expect([tries, await world.run(q.counts())]).toEqual([2, EMPTY])
   })

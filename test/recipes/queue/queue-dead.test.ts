@@ -47,7 +47,7 @@ describe('the setting maxExpiries', () => {
     let calls = 0
     work((_, crash) => { if (++calls === 5) crash() })
     await world.advance(20_000)
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: count })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: count })
   })
 
   it.each([2, 3, 8])('of %i ends an item that kills its workers, and none of its neighbours', async maxExpiries => {
@@ -60,7 +60,7 @@ describe('the setting maxExpiries', () => {
       crash()
     })
     await world.advance(60_000)
-    expect([await dead(), crashes, await world.run(q.length())]).toEqual([['7'], maxExpiries, { ready: 0, taken: 0, dead: 1 }])
+    expect([await dead(), crashes, await world.run(q.counts())]).toMatchObject([['7'], maxExpiries, { ready: 0, taken: 0, dead: 1 }])
   })
 
   it.each([[undefined, 'dead'], [3, 'ready']])('of %s leaves an item %s whose handler gives up in an outage', async (maxExpiries, state) => {

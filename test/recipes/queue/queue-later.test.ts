@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { leasesGivenUp } from '../../../src/access/kv-rights.js'
 import { InvalidArgumentError } from '../../../src/errors.js'
-import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
+import { decodeKvCommand } from '../../../src/kv/index.js'
 import { World } from '../support/world.js'
 
 let world: World
@@ -26,18 +26,6 @@ it('an item that is put back with a delay keeps its attempts and its place in it
   expect(await world.run(queue.counts())).toMatchObject({ ready: 0, delayed: 0, taken: 0, dead: 0 })
 })
 
-it('a holder keeps the item for the delay while the group is too old for it, and uses no attempt', async () => {
-  const client = world.client()
-  client.groupCommandSet = 12
-  const queue = client.queue('q')
-  await world.run(queue.push('a'))
-  const [item] = await world.run(queue.pop({ visibility: 5_000 }))
-  const from = world.clock.now()
-  await world.run(item.release({ untried: true, delay: '20s' }))
-  expect(world.clock.now() - from).toBeGreaterThanOrEqual(20_000)
-  expect(await world.run(queue.pop())).toMatchObject([{ attempts: 1 }])
-})
-
 it('a delayed release by the token counts as an attempt unless it is untried', async () => {
   const queue = world.client().queue('q')
   await world.run(queue.pushMany([{ value: 'a' }, { value: 'b' }]))
@@ -49,7 +37,7 @@ it('a delayed release by the token counts as an attempt unless it is untried', a
   expect((await world.run(queue.list('delayed'))).map(({ attempts }) => attempts)).toEqual([1, 0])
 })
 
-it.each([[0, 1, true], [1, 13, false]])('a release with the delay %d needs command set %d', async (delay, set, needsNoRole) => {
+it.each([[0, true], [1, false]])('a release with the delay %d needs no role: %s', async (delay, needsNoRole) => {
   const client = world.client()
   await world.run(client.queue('q').push('a'))
   const [item] = await world.run(client.queue('q').pop())
@@ -60,5 +48,5 @@ it.each([[0, 1, true], [1, 13, false]])('a release with the delay %d needs comma
   }
   await world.run(item.release({ delay }))
   const commands = sent.map(bytes => decodeKvCommand(bytes))
-  expect(commands.map(command => [neededSet(command), leasesGivenUp(command) !== undefined])).toEqual([[set, needsNoRole]])
+  expect(commands.map(command => leasesGivenUp(command) !== undefined)).toEqual([needsNoRole])
 })

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest'
-import { InvalidArgumentError, LockLostError, MembershipError, NoResultError, TooLargeError } from '../../../src/errors.js'
+import { InvalidArgumentError, LockLostError, NoResultError, TooLargeError } from '../../../src/errors.js'
 import { MAX_RESULT_BYTES } from '../../../src/kv/commands/result-codec.js'
 import { encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
 import { encodeFinished } from '../../../src/kv/rules/queue-finished-rows.js'
@@ -57,18 +57,6 @@ describe('a result', () => {
     worker.fate = what => what === 'queue-take' && takes++ === 0 ? 'unanswered' : 'done'
     start(({ attempts }) => `attempt ${attempts}`, worker)
     expect(text(await world.run(q.result(1)))).toBe('attempt 1')
-  })
-
-  it('is sent by a consumer that still uses plain takes, because its group refused a claim before', async () => {
-    await world.run(q.pushMany([{ value: 'a' }, { value: 'b' }]))
-    const worker = world.client()
-    let takes = 0
-    worker.fate = what => {
-      if (what === 'queue-take' && takes++ === 0) throw new MembershipError('too old')
-      return 'done'
-    }
-    start(({ value }) => value, worker)
-    expect((await world.run(Promise.all([q.result(1), q.result(2)]))).map(text)).toEqual(['a', 'b'])
   })
 
   it('is removed by itself, and its id stays known', async () => {
@@ -193,20 +181,7 @@ describe('a result', () => {
     const worker = world.client()
     worker.queue('q').consume(() => 'ignored', { concurrency: 3 }).catch(closed)
     await world.run(sleep(1_000))
-    expect([worker.sent.get('queue-ack'), await world.run(q.length())]).toEqual([1, { ready: 0, taken: 0, dead: 0 }])
-  })
-
-  it('is left out of an ack that an older group refuses', async () => {
-    const client = world.client()
-    await world.run(q.push('a'))
-    const [item] = await world.run(client.queue('q').pop())
-    let acks = 0
-    client.fate = what => {
-      if (what === 'queue-ack' && acks++ === 0) throw new MembershipError('too old')
-      return 'done'
-    }
-    await world.run(item.ack({ result: 'r' }))
-    expect([acks, await world.run(q.result(1))]).toEqual([2, undefined])
+    expect([worker.sent.get('queue-ack'), await world.run(q.counts())]).toMatchObject([1, { ready: 0, taken: 0, dead: 0 }])
   })
 
   it('is typed JSON in a JSON view', async () => {

@@ -1,7 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MembershipError, UnknownOutcomeError } from '../../../src/errors.js'
-import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
-import { OLD_WAY_MS } from '../../../src/recipes/shared/newer-command.js'
+import { UnknownOutcomeError } from '../../../src/errors.js'
 import { LATE_MS } from '../support/client.js'
 import { World } from '../support/world.js'
 import type { Queue } from '../../../src/recipes/queue/queue.js'
@@ -41,14 +39,14 @@ describe('a take whose response is lost', () => {
     const items = await world.run(clientWith('unanswered').queue('q').pop({ limit: 2 }))
     expect(items.map(({ sequence }) => sequence)).toEqual([2, 1])
     expect(await world.run(q.taken.ack(items[0].token, [1, 2]))).toBe(2)
-    expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 1, taken: 0, dead: 0 })
   })
 
   it('takes nothing when it arrives after its repetition has found the queue empty', async () => {
     expect(await world.run(clientWith('late').queue('q').pop())).toEqual([])
     await push(1)
     await world.advance(2 * LATE_MS)
-    expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 1, taken: 0, dead: 0 })
   })
 
   it('does not hide an item that was pushed between two repetitions', async () => {
@@ -71,26 +69,6 @@ describe('a take whose response is lost', () => {
   it('is reported as unknown by a pop that gets no response', async () => {
     await expect(world.run(clientWith('lost', 'refused', 'refused').queue('q').pop())).rejects.toBeInstanceOf(UnknownOutcomeError)
   })
-})
-
-it('a group without command set 6 gets plain takes, and is asked again after a while', async () => {
-  await push(3)
-  const [client, sets] = [world.client(), [] as number[]]
-  let known = 5
-  client.fate = (_, command) => {
-    const set = neededSet(decodeKvCommand(command))
-    sets.push(set)
-    if (set > known) throw new MembershipError('a member is too old')
-    return 'done'
-  }
-  const pop = async (): Promise<unknown> => await world.run(client.queue('q').pop({ visibility: '1h' }))
-  await pop()
-  await pop()
-  known = 6
-  await world.advance(OLD_WAY_MS)
-  await pop()
-  expect(sets).toEqual([6, 1, 1, 6])
-  expect((await world.run(q.list('taken'))).map(({ holder }) => holder)).toEqual([undefined, undefined, 'node 2'])
 })
 
 describe('taken items', () => {
@@ -126,13 +104,8 @@ it('an expired attempt names the worker that held the item', async () => {
   expect(await world.run(q.list('ready'))).toMatchObject([item, item])
 })
 
-it('deadLetters.remove takes one sequence or a Set, and refuses other values', async () => {
-  await push(4)
-  for (const item of await world.run(q.pop({ limit: 4 }))) await world.run(item.fail('no', { final: true }))
-  const counts: number[] = []
-  for (const given of [1, new Set([2, 3])]) counts.push(await world.run(q.deadLetters.remove(given as never)))
-  expect(counts).toEqual([1, 2])
-  await expect(world.run(q.deadLetters.remove({ sequence: 4 } as never))).rejects.toThrow('takes an array of sequences')
+it.each([1, new Set([1]), { sequence: 1 }])('deadLetters.remove refuses %o', async given => {
+  await expect(world.run(q.deadLetters.remove(given as never))).rejects.toThrow('must be an array')
 })
 
 it('push refuses a time in seconds, but not the same Date', async () => {

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { encodeKvCommand } from '../../../src/machine/index.js'
+import { encodeKvCommand } from '../../../src/kv/index.js'
 import { queueKeys } from '../../../src/kv/rules/queue-rows.js'
 import { World } from '../support/world.js'
-import type { KvCommand } from '../../../src/machine/index.js'
+import type { KvCommand } from '../../../src/kv/index.js'
 import type { Queue } from '../../../src/recipes/queue/queue.js'
 
 const keys = queueKeys('q')

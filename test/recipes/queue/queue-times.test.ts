@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { InvalidArgumentError, MembershipError } from '../../../src/errors.js'
-import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
+import { InvalidArgumentError } from '../../../src/errors.js'
 import { World } from '../support/world.js'
 import type { Queue, QueueItem, QueueItemStatus } from '../../../src/recipes/queue/queue.js'
 
@@ -103,21 +102,6 @@ it('a stack is bounded, keeps its first frames, and is not passed on to the next
   expect([Buffer.byteLength(stack), stack.split('\n')[1]]).toEqual([2_048, '    at work'])
   await world.run((await take()).fail({ message: 'odd', get stack () { throw new Error('hidden') } }))
   expect((await get()).errors.map(({ stack }) => stack)).toEqual([undefined, undefined])
-})
-
-it('a group without set 10 gets failures without their stacks, after one refusal', async () => {
-  const client = world.client()
-  let refused = 0
-  client.fate = (_, command) => {
-    if (neededSet(decodeKvCommand(command)) < 10) return 'done'
-    refused++
-    throw new MembershipError('a member is too old')
-  }
-  q = client.queue('q')
-  await world.run(q.push('a'))
-  await world.run((await take()).fail(new Error('one')))
-  await world.run(q.taken.fail((await take()).token, 1, new Error('two')))
-  expect([refused, ...(await get()).errors.map(({ message }) => message)]).toEqual([1, 'one', 'two'])
 })
 
 it('finished items are listed by their ends, in full pages despite erased ones', async () => {

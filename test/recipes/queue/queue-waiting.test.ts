@@ -44,7 +44,7 @@ describe('idle workers', () => {
     expect(seen).toEqual(['b1'])
   })
 
-  it.each(['unknown', 'declined', 'frozen'] as const)('watch the queue if their request to the leader is %s', async calls => {
+  it.each(['declined', 'frozen'] as const)('watch the queue if their request to the leader is %s', async calls => {
     world.group.calls = calls
     const { sent } = await idleWorker('a')
     for (let i = 1; i <= 2; i++) {

@@ -54,7 +54,7 @@ describe('a worker that stops', () => {
     }
     await world.run(call(client, stop.signal))
     await world.advance(100)
-    expect(await world.run(q.length())).toMatchObject({ taken: 1 })
+    expect(await world.run(q.counts())).toMatchObject({ taken: 1 })
   })
 
   it('aborts the signals of its items when its handle is closed', async () => {
@@ -136,7 +136,7 @@ describe('an item whose worker has died', () => {
     const stop = new AbortController()
     start(async () => { await sleep(30_000) }, { concurrency: 2, signal: stop.signal })
     await world.advance(5_000)
-    expect(await world.run(q.length())).toMatchObject({ ready: 0, taken: 2 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 2 })
     stop.abort()
     await world.advance(1_000)
     expect(await attempts()).toEqual([1])
@@ -172,7 +172,7 @@ describe('the timeout of a handler', () => {
     await world.advance(1_900)
     expect([seen.length, seen[0].signal.aborted]).toEqual([1, true])
     await world.advance(1_000)
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 1 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 1 })
     stop.abort()
     await world.run(working)
   })
@@ -182,7 +182,8 @@ describe('the timeout of a handler', () => {
     const client = world.client()
     start(async item => await client.txn({ then: [{ type: 'ack', item }] }), { timeout: 1_000 }, client)
     await world.advance(5_000)
-    expect([await world.run(q.length()), client.sent.get('queue-ack')]).toEqual([{ ready: 0, taken: 0, dead: 0 }, undefined])
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
+    expect(client.sent.get('queue-ack')).toBeUndefined()
   })
 
   it.each([0, -1, NaN, 'soon'])('is refused if it is %s', async timeout => {

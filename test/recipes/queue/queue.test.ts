@@ -19,10 +19,10 @@ describe('queue', () => {
     expect([first, ...others].map(item => item === undefined ? '' : text(item))).toEqual(['1', '2', '3'])
     expect(others[0]?.token).toBeGreaterThan(first?.token ?? Infinity)
     expect(await world.run(b.pop())).toEqual([])
-    expect(await world.run(a.length())).toEqual({ ready: 0, taken: 3, dead: 0 })
+    expect(await world.run(a.counts())).toMatchObject({ ready: 0, taken: 3, dead: 0 })
     await world.run(first?.ack() ?? Promise.reject(new Error('none')))
     await world.run(Promise.all(others.map(async item => { await item.ack() })))
-    expect(await world.run(a.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await world.run(a.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
     expect(world.group.kv.leases().size).toBe(0)
   })
 
@@ -130,10 +130,10 @@ describe('queue', () => {
     await world.run(q.configure({ maxAttempts: 1 }))
     for (let i = 0; i < 6; i++) await world.run(q.push('x'.repeat(400 * 1024)))
     for (let i = 0; i < 3; i++) for (const item of await world.run(q.pop({ limit: 2 }))) await world.run(item.release())
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 6 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 6 })
     expect(await world.run(q.deadLetters.redrive({ limit: 1 }))).toBe(1)
     expect(await world.run(q.deadLetters.redrive())).toBe(5)
-    expect(await world.run(q.length())).toEqual({ ready: 6, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 6, taken: 0, dead: 0 })
 
     // Each redriven item is taken and dies again before the next command.
     const client = world.client()
@@ -174,7 +174,7 @@ describe('queue', () => {
       await world.run(item?.ack() ?? Promise.reject(new Error('none')))
       expect(times).toBe(2)
       await world.advance(2_000)
-      expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+      expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
     }
   })
 
@@ -199,7 +199,7 @@ describe('queue', () => {
     await world.run(acking)
     expect(client.sent.get('queue-ack')).toBe(3)
     expect(client.sent.get('queue-release')).toBeUndefined()
-    expect(await world.run(q.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
   })
 
   it('the outcome of an ack stays unknown if no answer arrived while the item was held', async () => {
@@ -235,7 +235,7 @@ describe('queue', () => {
     await expect(world.run(popping)).rejects.toThrow('enough')
     await world.until(() => client.sent.has('queue-release'))
     await world.advance(1_000)
-    expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 1, taken: 0, dead: 0 })
   })
 
   it('aborted pops and untried releases do not count as attempts', async () => {
@@ -254,7 +254,7 @@ describe('queue', () => {
       expect(item?.attempts).toBe(1)
       await world.run(item?.release({ untried: true }) ?? Promise.reject(new Error('none')))
     }
-    expect(await world.run(q.length())).toEqual({ ready: 1, taken: 0, dead: 0 })
+    expect(await world.run(q.counts())).toMatchObject({ ready: 1, taken: 0, dead: 0 })
   })
 
   it('refuses invalid names, ids and options', async () => {
@@ -269,7 +269,7 @@ describe('queue', () => {
     await expect(world.run(q.configure({ maxLength: 0 }))).rejects.toBeInstanceOf(InvalidArgumentError)
     const misspelt = { Signal: undefined } as never
     const calls: Array<() => Promise<unknown>> = [
-      () => q.push('x', misspelt), () => q.length(misspelt), () => q.settings(misspelt), () => q.peek(misspelt), () => q.configure({}, misspelt), () => q.configure(misspelt),
+      () => q.push('x', misspelt), () => q.counts(misspelt), () => q.settings(misspelt), () => q.peek(misspelt), () => q.configure({}, misspelt), () => q.configure(misspelt),
       () => q.deadLetters.list(misspelt), () => q.deadLetters.redrive(misspelt), () => q.deadLetters.remove([1], misspelt)
     ]
     for (const call of calls) await expect(call()).rejects.toThrow(/Unknown option "Signal"/)

@@ -1,18 +1,16 @@
 import { setMaxListeners } from 'node:events'
-import { ClosedError, MembershipError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
+import { ClosedError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/requests/handle/handle.js'
-import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
 import { ProcessClock } from './process-clock.js'
-import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { silentLog } from '../../../src/base/log.js'
-import type { HandleContext, ProposeOptions } from '../../../src/requests/handle/handle.js'
+import type { AbortOptions } from '@libp2p/interface'
 import type { Proposed } from '../../../src/requests/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../../../src/requests/protocol/queries.js'
 import type { RunningWork } from '../../../src/recipes/shared/running-work.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Log } from '../../../src/base/log.js'
 import type { SimGroup } from './group.js'
-import type { AbortOptions } from '@libp2p/interface'
+import type { HandleContext, ProposeOptions } from '../../../src/requests/handle/handle-context.js'
 
 /**
  * What happens to a write:
@@ -49,9 +47,6 @@ export class SimClient extends KvHandle {
   readonly process: ProcessClock
   /** `what`: the operation, such as `txn`, `grant`, `revoke`. */
   fate: (what: string, command: Uint8Array) => Fate = () => 'done'
-  /** False: it gets the refusal of a group with an older member for `line-join`, and so uses the old commands for locks. */
-  joinsLines = true
-  groupCommandSet: number = COMMAND_SET
   /** Returns whether a query of this type fails. */
   failing: (type: QueryType) => boolean = () => false
   /** Number of writes and queries sent, by name. */
@@ -89,8 +84,6 @@ export class SimClient extends KvHandle {
 
   override async latestRevision (options?: AbortOptions): Promise<number> { return await this.barrier(options) }
 
-  override async commandSet (): Promise<number> { return this.groupCommandSet }
-
   close (): void { this.closing.abort(new ClosedError('The handle is closed')) }
 
   private begin (what: string, options: AbortOptions | undefined): void {
@@ -103,8 +96,6 @@ export class SimClient extends KvHandle {
     const { clock, group } = this.init
     const fate = this.fate(what, command)
     await this.travel()
-    if (what === 'line-join' && !this.joinsLines) throw await this.told(new MembershipError(`${what}: a member is too old`))
-    if ((what === 'line-join' || what === 'queue-release') && neededSet(decodeKvCommand(command)) > this.groupCommandSet) throw await this.told(new MembershipError('a member is too old'))
     if (fate === 'refused') throw await this.told(new NoLeaderError(`${what}: there is no leader`))
     if (fate === 'late') clock.setTimer(LATE_MS, () => { group.apply(command) })
     const answer = fate === 'done' || fate === 'unanswered' ? group.apply(command) : undefined

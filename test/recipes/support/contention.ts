@@ -51,7 +51,6 @@ export class Contention {
   private contender (troubled: boolean): Contender {
     const client = this.world.client()
     const random = this.random.fork()
-    client.joinsLines = random.chance(0.7)
     if (troubled) {
       client.fate = () => random.chance(0.1) ? random.pick<Fate>(['refused', 'lost', 'unanswered', 'late']) : 'done'
       client.failing = () => random.chance(0.1)

@@ -1,10 +1,8 @@
 import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
-import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { QueueMonitor } from '../../../src/kv/leader/queue-monitor.js'
 import { inSpan } from '../../../src/kv/history/history.js'
-import { encodeKvCommand } from '../../../src/machine/index.js'
+import { encodeKvCommand } from '../../../src/kv/index.js'
 import { silentLog } from '../../../src/base/log.js'
-import { InvalidArgumentError } from '../../../src/errors.js'
 import { IdleConsumers } from '../../../src/kv/leader/idle-consumers.js'
 import { TicketCounter } from '../../../src/kv/local/ticket-counter.js'
 import { semaphorePrefix } from '../../../src/recipes/shared/names.js'
@@ -35,8 +33,8 @@ export class SimGroup {
   /** Number of polls that a change has answered. Shows whether a change wakes too many clients. */
   wakeUps = 0
 
-  /** How the leader treats idle consumers of queues. `unknown`: it is too old for their request. */
-  calls: 'served' | 'declined' | 'unknown' | 'frozen' = 'served'
+  /** How the leader treats idle consumers of queues. */
+  calls: 'served' | 'declined' | 'frozen' = 'served'
   readonly consumers: IdleConsumers
   queues: QueueMonitor
   readonly tickets: TicketCounter
@@ -54,7 +52,7 @@ export class SimGroup {
     this.tickets = new TicketCounter(this.state)
   }
 
-  private monitor (): QueueMonitor { return new QueueMonitor(this.state, this.clock, () => COMMAND_SET, UNLIMITED_SHARE) }
+  private monitor (): QueueMonitor { return new QueueMonitor(this.state, this.clock, UNLIMITED_SHARE) }
 
   private get state (): Pick<KvState, 'rowNow' | 'rows' | 'observe'> {
     return {
@@ -117,7 +115,7 @@ export class SimGroup {
         if (ttl > 0) this.extend(id, ttl)
         return { id, ttl }
       })
-      case 'absorbed': return { revision: 0, isChecked: this.calls !== 'unknown' }
+      case 'absorbed': return { revision: 0 }
       case 'leaseStatus': return {
         ttl: this.kv.leases().get(query.lease) ?? 0, remaining: Math.max(0, (this.deadlines.get(query.lease) ?? 0) - this.clock.now()),
         keys: this.kv.rows().filter(row => row.lease === query.lease).map(({ key }) => key)
@@ -127,19 +125,12 @@ export class SimGroup {
         return { leases: found.slice(0, query.limit), more: found.length > query.limit }
       }
       case 'items': {
-        if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
         if (this.calls === 'frozen') return await new Promise(() => {})
         return this.calls === 'declined' ? 'declined' : await this.consumers.wait(query, signal)
       }
-      case 'unattended': {
-        if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
-        return await this.queues.waitsOf(query.queue)
-      }
-      case 'backlogs': case 'tickets': {
-        if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
-        if (query.type === 'backlogs') return await this.queues.backlogs(query.limit)
-        return await this.tickets.count(semaphorePrefix(query.semaphore), query.permits)
-      }
+      case 'unattended': return await this.queues.waitsOf(query.queue)
+      case 'backlogs': return await this.queues.backlogs(query.limit)
+      case 'tickets': return await this.tickets.count(semaphorePrefix(query.semaphore), query.permits)
       case 'quota': case 'machine': throw new Error(`a query of the type ${query.type} is not simulated here`)
       case 'updateWaits': case 'pollWaits': throw new Error('sets of waits are not simulated here')
       case 'publish':

@@ -24,7 +24,7 @@ function recovered (peer: string, clusterId = 'new', more: Partial<Witness> = {}
   return witness(peer, clusterId, { absorbed: ['own'], replaced: ['own'] }, { recovery, ...more })
 }
 
-const decide = (...witnesses: Witness[]): Successor | undefined => successorOf({ own: 'own', members: MEMBERS, witnesses, askedAt: NOW })
+const decide = (...witnesses: Witness[]): Successor | undefined => successorOf({ own: 'own', members: MEMBERS, witnesses })
 const afterSilence = { clusterId: 'new', isCertain: false }
 const goneOn = { ...noUptime, spans: [{ from: RECOVERED_AT + 1, to: RECOVERED_AT + 1 + GONE_ON_MS }], wroteAt: RECOVERED_AT + 2 }
 
@@ -32,12 +32,6 @@ describe('a client stays', () => {
   it('without a claim', () => { expect(decide(witness('c', 'other'))).toBeUndefined() })
 
   it('if a member has a leader', () => { expect(decide(recovered('c'), member('a', {}, { hasLeader: true }))).toBeUndefined() })
-
-  it('if the spans of a member of 0.3.0 show a leader', () => {
-    const old = (to: number): Witness => member('a', {}, { hasLeader: undefined, uptime: { ...noUptime, spans: [{ from: to - 10, to }] } })
-    expect(decide(recovered('c'), old(NOW))).toBeUndefined()
-    expect(decide(recovered('c'), old(NOW - 5_000))).toEqual(afterSilence)
-  })
 
   it('during an election, also among members that report no uptime', () => {
     const older = { hasLeader: undefined, uptime: undefined }

@@ -106,24 +106,20 @@ describe('the import of the ids of queues', () => {
     expect(await winner.machine.get(keys.position(0))).toBeDefined()
   })
 
-  it('comes with the rules for dead letters, or puts them into quarantine without command set 12', async () => {
-    const [{ winner, loser }, old, { deadRules, deadPruning }] = [await pair(), await Group.open(), queueKeys('a')]
+  it('comes with the rules for dead letters', async () => {
+    const [{ winner, loser }, { deadRules, deadPruning }] = [await pair(), queueKeys('a')]
     await loser.do({ type: 'queue-dead-rules', queue: 'a', maxExpiries: 3, count: 5 })
-    await importState(winner.ports(loser, { commandSet: 12 }), 'keep-both')
-    await importState(old.ports(loser, { commandSet: 11 }), 'keep-both')
-    const rules = await loser.machine.get(deadRules)
-    expect([await winner.machine.get(deadRules), await old.machine.get(deadRules), await old.machine.get(quarantineKey(SOURCE, deadRules))]).toEqual([rules, undefined, rules])
+    await importState(winner.ports(loser), 'keep-both')
+    expect(await winner.machine.get(deadRules)).toEqual(await loser.machine.get(deadRules))
     expect(await winner.machine.get(deadPruning)).toBeDefined()
   })
 
-  it('takes the setting keep if this group has none, and puts it into quarantine without command set 7', async () => {
-    const [{ winner, loser }, old, { keep }] = [await pair(), await Group.open(), queueKeys('a')]
+  it('takes the setting keep if this group has none', async () => {
+    const [{ winner, loser }, { keep }] = [await pair(), queueKeys('a')]
     await loser.do({ type: 'queue-keep', queue: 'a', count: 5 })
     await winner.do({ type: 'queue-keep', queue: 'a', count: 0 })
     await importState(winner.ports(loser), 'keep-both')
-    await importState(old.ports(loser, { commandSet: 6 }), 'keep-both')
-    const setting = await loser.machine.get(keep)
-    expect([await winner.machine.get(keep), await old.machine.get(keep), await old.machine.get(quarantineKey(SOURCE, keep))]).toEqual([setting, undefined, setting])
+    expect(await winner.machine.get(keep)).toEqual(await loser.machine.get(keep))
   })
 
   it('keeps those of finished items, also of a queue without items, and loses no waiting item', async () => {
@@ -174,21 +170,6 @@ describe('the import of the ids of queues', () => {
     await finish(winner, 'q')
     expect(await push(winner, 'q', 'other6')).toBe(true)
   })
-
-  it('uses only old commands in a group with an older member', async () => {
-    const { winner, loser } = await pair()
-    await push(loser, 'q', 'id')
-    const { propose } = winner.ports(loser)
-    const sets: number[] = []
-    await importState(winner.ports(loser, {
-      commandSet: 1,
-      propose: async commands => {
-        sets.push(...commands.map(command => neededSet(decodeKvCommand(command))))
-        return await propose(commands)
-      }
-    }), 'keep-both')
-    expect(Math.max(...sets)).toBe(1)
-  })
 })
 
 describe('the import of keys with a ttl', () => {
@@ -214,12 +195,6 @@ describe('the import of keys with a ttl', () => {
       return KEYS.filter(key => winner.machine.rowNow(bytes(key)) !== undefined)
     }
     expect([await left(650), await left(655)]).toEqual([KEYS, ['c']])
-  })
-
-  it('puts them in quarantine if this group has no clock yet', async () => {
-    const { winner, loser } = await expiring()
-    await importState(winner.ports(loser, { commandSet: 3 }), 'keep-both')
-    expect([await winner.get('a'), await quarantined(winner, 'a'), await winner.get('c')]).toEqual([undefined, 'v', 'v'])
   })
 })
 
@@ -422,13 +397,6 @@ describe('the import of items with a priority or a delay', () => {
     await importState(winner.ports(loser, { propose: async commands => await propose(commands.map(one => at(50, one))) }), 'keep-both')
     expect([await takeAt(winner, 60), await takeAt(winner, 650), await takeAt(winner, 655)]).toEqual([['p4', 'p3', 'p2', 'p1'], ['plain'], ['later']])
   })
-
-  it('puts delayed items and limits in quarantine if this group lacks the command set', async () => {
-    const { winner, loser } = await scheduled()
-    await importState(winner.ports(loser, { commandSet: 3 }), 'keep-both')
-    expect(await takeAt(winner, 9_000)).toEqual(['plain', 'p1', 'p2', 'p3', 'p4'])
-    expect(await quarantined(winner, '\0queue/q/\0w\0\0\0\0\0\0\0\x02')).toContain('later')
-  })
 })
 
 describe('the import of items with a key or a pending id', () => {
@@ -460,14 +428,6 @@ describe('the import of items with a key or a pending id', () => {
     await importState(winner.ports(loser), 'keep-both')
     await winner.run(push('twice', { pendingId }))
     expect(await rounds(winner)).toEqual([['own', 'once'], ['k1'], ['k2'], ['k3'], ['k4'], ['k5']])
-  })
-
-  it('puts items with a key in quarantine if this group lacks the command set', async () => {
-    const { winner, loser } = await tied()
-    await importState(winner.ports(loser, { commandSet: 6 }), 'keep-both')
-    expect(await rounds(winner)).toEqual([['once']])
-    expect(await quarantined(winner, '\0queue/q/\0w\0\0\0\0\0\0\0\x02')).toContain('k2')
-    expect(text((await linkInQuarantine(winner, 2))?.key)).toBe('k')
   })
 
   it('keeps their order among ordinary items', async () => {
@@ -664,13 +624,6 @@ describe('the revision of a group that takes over another one', () => {
     const restarted = new KvMachine({ store: winner.store, namespace: '/raft/t' })
     await restarted.open()
     expect(restarted.absorbedRevision).toBe(2_500)
-  })
-
-  it('is raised with the old command in a group with older members', async () => {
-    const { winner, loser } = await pair()
-    await raiseRevision(winner.ports(loser), 2_500, false)
-    expect([winner.machine.compacted, winner.machine.absorbedRevision]).toEqual([2_501, 0])
-    expect(neededSet({ type: 'raise', revision: 5, absorbed: true })).toBe(12)
   })
 })
 

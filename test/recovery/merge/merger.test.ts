@@ -364,11 +364,11 @@ describe('a member that sees another group', () => {
     })
   })
 
-  it.each([[12, ['cc'.repeat(32)]], [11, undefined]])('records the ancestors of a group that it accepts only if all members know them: set %i', async (commandSet, awaited) => {
-    Object.assign(member, { commandSet, policy: encodePolicy({ authorized: [], roles: [] }) })
+  it('records the ancestors of a group that it accepts', async () => {
+    Object.assign(member, { policy: encodePolicy({ authorized: [], roles: [] }) })
     member.says(others, OTHER, { ancestors: ['cc'.repeat(32)] })
     await member.look()
-    expect(member.merge).toEqual({ accepts: [OTHER], declines: [], absorbed: [], awaited })
+    expect(member.merge).toEqual({ accepts: [OTHER], declines: [], absorbed: [], awaited: ['cc'.repeat(32)] })
   })
 
   it('does not merge with the source of a restore that an older version has made', async () => {

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach } from 'vitest'
 import { hex } from '../../../src/base/bytes.js'
 import { KeyRing } from '../../../src/crypto/index.js'
-import { KvMachine } from '../../../src/machine/index.js'
+import { KvMachine } from '../../../src/kv/index.js'
 import { migrationReport } from '../../../src/recovery/offline/migrate.js'
 import { openDatabase } from '../../../src/recovery/offline/migration/database.js'
 import { openStoredGroup, storedEntries } from '../../../src/recovery/restore/stored-group.js'
@@ -37,7 +37,7 @@ interface Expected {
 
 export type Fixture = 'a' | 'b' | 'c' | 'single'
 
-const FIXTURES = fileURLToPath(new URL('../fixtures/format-1/', import.meta.url))
+const FIXTURES = fileURLToPath(new URL('../../fixtures/format-1/', import.meta.url))
 
 export const expected = JSON.parse(await readFile(join(FIXTURES, 'expected.json'), 'utf8')) as Expected
 export const [APP, SECRET, LIST] = ['/raft/app', '/raft/secret', '/raft/list']

@@ -7,7 +7,7 @@ import {
   ConflictError, EncryptionKeyError, InvalidArgumentError, NotFoundError, StoreCorruptError, StoreIdentityError, StoreInUseError
 } from '../../../src/errors.js'
 import { generateEncryptionKey, KeyRing } from '../../../src/crypto/index.js'
-import { encodeKvCommand } from '../../../src/machine/index.js'
+import { encodeKvCommand } from '../../../src/kv/index.js'
 import { KvKeys } from '../../../src/kv/rows/kv-rows.js'
 import { convertCommand } from '../../../src/recovery/offline/format-1/commands.js'
 import { inspectNode } from '../../../src/recovery/offline/inspect.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { encodeBundle, encodeKvCommand } from '../../../src/machine/index.js'
+import { encodeBundle, encodeKvCommand } from '../../../src/kv/index.js'
 import { highestAfter } from '../../../src/recovery/restore/stored-group.js'
 import { kvPut } from '../../machine/support.js'
 

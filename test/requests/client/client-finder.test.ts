@@ -113,7 +113,7 @@ describe('ClientFinder', () => {
     expect([routing.pick(), asked]).toEqual([undefined, [a]])
   })
 
-  it('asks the DHT if the connected peer is too old for that question, and all peers that it knows are gone', async () => {
+  it('asks the DHT if the connected peer does not know that question, and all peers that it knows are gone', async () => {
     const { clock, routing, finder, fates } = setup({ connected: [a], providers: [b] })
     routing.add(c)
     fates.set(a, new UnknownNamespaceError('not here')).set(b, serves)

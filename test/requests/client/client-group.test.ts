@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { ForeignClusterError, NoLeaderError } from '../../../src/errors.js'
 import { Deadlines } from '../../../src/base/async/signals.js'
 import { FormingNotice } from '../../../src/mesh/peers/forming-notice.js'
+import { PeerWatch } from '../../../src/mesh/peer-watch.js'
 import { hex } from '../../../src/base/bytes.js'
 import { MemberState } from '../../../src/member/context/member-state.js'
 import { Client } from '../../../src/requests/client/client.js'
@@ -46,7 +47,7 @@ async function makePeer (group?: Uint8Array): Promise<Peer> {
   return new Peer(peerIdFromPrivateKey(await generateKeyPair('Ed25519')), group)
 }
 
-function setup (peers: Peer[], clusterId?: Uint8Array, options?: ClientOptions, warn?: (message: string) => void): { clock: ManualClock, client: Client, routing: ClientRouting } {
+function setup (peers: Peer[], clusterId?: Uint8Array, options?: ClientOptions, warn?: (message: string) => void, isWatched = false): { clock: ManualClock, client: Client, routing: ClientRouting } {
   const clock = new ManualClock()
   let routing: ClientRouting | undefined
   const client = new Client({
@@ -65,6 +66,7 @@ function setup (peers: Peer[], clusterId?: Uint8Array, options?: ClientOptions, 
     },
     signJoin: async () => { throw new Error('not here') },
     port: {
+      watch: isWatched ? new PeerWatch({ clock, received: () => clock.now(), probe: () => {} }) : undefined,
       request: async (peer, body) => {
         await Promise.resolve()
         return (peers.find(({ id }) => id.equals(peer)) as Peer).answer(body)
@@ -90,6 +92,24 @@ describe('the group of a client', () => {
     await run(clock, client.set('k', 'v'))
     expect(client.clusterId).toBe('0a'.repeat(32))
     expect(a.written.map(({ clusterId }) => clusterId)).toEqual([groupA])
+  })
+
+  it('gets the writes in their order after it has formed, except one that was aborted', async () => {
+    const a = await makePeer()
+    const { clock, client } = setup([a], undefined, undefined, () => {}, true)
+    const caller = new AbortController()
+    const aborted = client.set('key 0', 'v', { signal: caller.signal }).catch((reason: unknown) => reason)
+    const writes: Array<Promise<unknown>> = []
+    for (const n of [1, 2, 3, 4, 5, 6]) {
+      await clock.advance(70)
+      if (n === 5) caller.abort('enough')
+      if (n === 6) a.group = groupA
+      writes.push(client.set(`key ${n}`, 'v'))
+    }
+    await run(clock, Promise.all(writes))
+    expect(await aborted).toBe('enough')
+    const keys = a.written.flatMap(({ propose }) => Buffer.from(propose?.command ?? []).toString('latin1').match(/(?<=key )\d/g))
+    expect(keys.join('')).toBe('123456')
   })
 
   it('is the same for all simultaneous requests', async () => {

@@ -96,19 +96,11 @@ describe('a renewal that is overdue', () => {
 })
 
 describe('a client with an access token', () => {
-  const state = (commandSet: number): Response => ({ id: 1, stats: { json: JSON.stringify({ commandSet }) } })
-
-  it('shows it with every request, and checks the members once', async () => {
-    const { clock, client, asked } = setup(new Map([[a, [state(5), written(7)]]]), { accessToken: 'token' })
+  it('shows it with every request', async () => {
+    const { clock, client, asked } = setup(new Map([[a, [written(7)]]]), { accessToken: 'token' })
     await run(clock, client.set('k', 'v'))
     await run(clock, client.set('k', 'v'))
-    expect(asked.map(({ body }) => body.accessToken)).toEqual(['token', 'token', 'token'])
-  })
-
-  it('sends no write to members that would ignore it', async () => {
-    const { clock, client, asked } = setup(new Map([[a, [state(4), written(7)]]]), { accessToken: 'token' })
-    await expect(run(clock, client.set('k', 'v'))).rejects.toThrow('too old for the option accessToken')
-    expect(asked.filter(({ body }) => body.propose !== undefined)).toEqual([])
+    expect(asked.map(({ body }) => body.accessToken)).toEqual(['token', 'token'])
   })
 })
 
@@ -304,13 +296,13 @@ describe('Client', () => {
 
   it('does not repeat a long reason that several peers have given', async () => {
     const reason = 'start the missing voters. '.repeat(10)
-    const answers = new Map([a, b].map((peer, i) => [peer, [errorFromWire('NoLeaderError', `get gave up after ${i} ms: ${reason}`)]]))
+    const answers = new Map([a, b].map((peer, i) => [peer, [errorFromWire('NoLeaderError', `get gave up after ${i} ms: ${reason}`, undefined, { reason })]]))
     const { clock, client } = setup(answers, { timeouts: { request: 1_000 } })
     await expect(run(clock, client.get('k'))).rejects.toThrow(/voters\. +\(tried peer \w+: the same; peer \w+: the same\)$/)
   })
 
   it('reports only what was missing if the last request of ready is cut off', async () => {
-    const answers = [new UnavailableError('/raft/t is not ready on this node after 900 ms: a voter is down'), 'silence' as const]
+    const answers = [errorFromWire('UnavailableError', 'not ready', undefined, { missing: 'a voter is down' }), 'silence' as const]
     const { clock, client } = setup(new Map([[a, answers]]))
     const error = await run(clock, client.ready({ member: a, timeout: 1_010, onProgress: () => {} }).catch((e: unknown) => e))
     expect(errorText(error)).toBe('/raft/t is not ready after 1010 ms: a voter is down')
@@ -374,19 +366,21 @@ describe('Client', () => {
   })
 
   it.each([
-    ['a watch', changes, nothing], ['a subscription', listen, silent]
-  ])('sends %s to another member if one is busy, and returns to it later', async (_what, query, answer) => {
-    // A refused poll tries a shared set first. These members have none, so it stays a request of its own.
-    const poll = (body: RequestBody): Answer => (body.changes ?? body.listen) === undefined ? new InvalidArgumentError('unknown request') : answer
+    ['a watch', 'another member', changes, nothing, b], ['a subscription', 'the leader', listen, silent, a]
+  ])('moves %s to a shared set at %s if the leader is busy, and polls there again later', async (_what, _where, query, answer, next) => {
+    const poll = (body: RequestBody): Answer => (body.changes ?? body.listen) === undefined ? 'silence' : answer
     const { clock, client, asked, routing } = setup(new Map([[a, [new BusyError('full'), poll]], [b, [poll]]]))
-    const polled = (): PeerId[] => asked.filter(({ body }) => (body.changes ?? body.listen) !== undefined).map(({ peer }) => peer)
     routing.leads(a)
-    await run<unknown>(clock, client.ask(query))
-    expect(polled()).toEqual([a, b])
+    const ending = new AbortController()
+    const refused = client.ask(query, { signal: ending.signal }).catch((error: unknown) => error)
+    for (let i = 0; i < 5; i++) await clock.advance(20)
+    expect(asked.map(({ peer }) => peer)).toEqual([a, next])
     expect(routing.leader).toEqual(a)
+    ending.abort()
+    expect(await refused).toBe(ending.signal.reason)
     await clock.advance(1_000)
     for (let i = 0; i < 2; i++) await run<unknown>(clock, client.ask(query))
-    expect(polled().slice(2)).toContainEqual(a)
+    expect(asked.slice(2).map(({ peer }) => peer)).toContainEqual(a)
   })
 
   it('uses polls of at most 10 s, even with longer timeouts', async () => {

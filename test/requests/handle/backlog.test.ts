@@ -1,13 +1,13 @@
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { ClosedError, NoLeaderError, UnknownOutcomeError } from '../../../src/errors.js'
-import { decodeBundle, encodeKvCommand, isBundle } from '../../../src/machine/index.js'
+import { decodeBundle, encodeKvCommand, isBundle } from '../../../src/kv/index.js'
 import { GatheredReads } from '../../../src/requests/handle/gathered-reads.js'
 import { GatheredWrites } from '../../../src/requests/handle/gathered-writes.js'
 import { backlogContext } from '../../node/support/backlog-context.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import type { OutageContext } from '../../../src/requests/handle/outage.js'
-import type { ProposeOptions } from '../../../src/requests/handle/handle.js'
+import type { ProposeOptions } from '../../../src/requests/handle/handle-context.js'
 
 const push = (n: number) => encodeKvCommand({ type: 'queue-push', queue: 'q', value: Buffer.from(String(n)) })
 const release = encodeKvCommand({ type: 'revoke', leases: [1], expired: false })
@@ -241,33 +241,6 @@ describe('the backlog of a handle', () => {
     state.isClosed = true
     await clock.advance(200)
     expect(count(await ends, 'closed')).toBe(2_000)
-  })
-
-  it('lets no write overtake on a shorter path', async () => {
-    const { clock, state, writes, burst, call } = handle()
-    void burst(100)
-    await clock.advance(0)
-    writes.drain()
-    void call(release)
-    await clock.advance(99)
-    expect(state.sent).toHaveLength(100)
-    await clock.advance(1)
-    expect(state.sent).toHaveLength(101)
-  })
-
-  it('lets no write overtake one that has passed the full window', async () => {
-    const { clock, state, writes, burst, call } = handle()
-    void burst(1_024)
-    await clock.advance(0)
-    state.freeAt += 200
-    void call(push(0))
-    await clock.advance(1_030)
-    writes.drain()
-    void call(release)
-    await clock.advance(50)
-    expect(state.sent).toHaveLength(1_025)
-    await clock.advance(200)
-    expect(state.sent).toHaveLength(1_026)
   })
 
   it('holds back reads too, but no renewal, stale read or read at another peer behind them', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError, LeaseNotFoundError, NotAuthorizedError, TooLargeError, UnknownOutcomeError } from '../../../src/errors.js'
 import { singleUse } from '../../../src/wire/index.js'
-import { decodeBundle, encodeBundle, isBundle } from '../../../src/machine/index.js'
+import { decodeBundle, encodeBundle, isBundle } from '../../../src/kv/index.js'
 import { GatheredReads } from '../../../src/requests/handle/gathered-reads.js'
 import { GatheredWrites } from '../../../src/requests/handle/gathered-writes.js'
 import { bothRefused, partition, partitionInTurns, withRefused } from '../../../src/requests/protocol/refused-items.js'

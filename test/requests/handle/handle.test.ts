@@ -1,12 +1,11 @@
-import '../../../src/base/polyfill.js'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { ConflictError, InvalidArgumentError } from '../../../src/errors.js'
+import { ConflictError, InvalidArgumentError, InvalidValueError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/requests/handle/handle.js'
 import { World } from '../../recipes/support/world.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
-import type { HandleContext } from '../../../src/requests/handle/handle.js'
 import type { SimClient } from '../../recipes/support/client.js'
+import type { HandleContext } from '../../../src/requests/handle/handle-context.js'
 
 /** A handle that fails the test if it sends a request. */
 class Untouched extends KvHandle {
@@ -18,7 +17,6 @@ class Untouched extends KvHandle {
   async ask (): Promise<never> { throw new Error('asked') }
   async barrier (): Promise<never> { throw new Error('asked') }
   async latestRevision (): Promise<never> { throw new Error('asked') }
-  async commandSet (): Promise<never> { throw new Error('asked') }
 }
 
 describe('a misspelled option', () => {
@@ -27,7 +25,6 @@ describe('a misspelled option', () => {
 
   it.each<[string, () => Promise<unknown>]>([
     ['set', async () => await kv.set('k', 'v', wrong)],
-    ['setJson', async () => await kv.setJson('k', 'v', wrong)],
     ['delete', async () => await kv.delete('k', wrong)],
     ['deleteRange', async () => await kv.deleteRange(Object.assign({ prefix: 'k' }, wrong))],
     ['batch', async () => await kv.batch([{ type: 'delete', key: 'k' }], wrong)],
@@ -35,7 +32,6 @@ describe('a misspelled option', () => {
     ['compact', async () => await kv.compact(1, wrong)],
     ['get', async () => await kv.get('k', wrong)],
     ['getText', async () => await kv.getText('k', wrong)],
-    ['getJson', async () => await kv.getJson('k', wrong)],
     ['read', async () => await kv.read('k', wrong)],
     ['keys', async () => await kv.keys(wrong)],
     ['scan', async () => await kv.scan(wrong)],
@@ -109,35 +105,35 @@ describe('text and JSON', () => {
     await world.run(kv.set('text', 'Grüße'))
     expect(await world.run(kv.getText('text'))).toBe('Grüße')
     const settings = { name: 'ada', limits: [1, 2.5], since: null }
-    await world.run(kv.setJson('settings', settings))
-    expect(await world.run(kv.getJson<typeof settings>('settings'))).toEqual(settings)
+    await world.run(kv.json().set('settings', settings))
+    expect(await world.run(kv.json<typeof settings>().get('settings'))).toEqual(settings)
     expect(await world.run(kv.getText('settings'))).toBe(JSON.stringify(settings))
   })
 
   it('distinguish a missing key from null and from empty text', async () => {
-    await world.run(kv.setJson('null', null))
+    await world.run(kv.json().set('null', null))
     await world.run(kv.set('empty', ''))
-    expect(await world.run(kv.getJson('null'))).toBeNull()
+    expect(await world.run(kv.json().get('null'))).toBeNull()
     expect(await world.run(kv.getText('empty'))).toBe('')
-    expect(await world.run(kv.getJson('missing'))).toBeUndefined()
+    expect(await world.run(kv.json().get('missing'))).toBeUndefined()
     expect(await world.run(kv.getText('missing'))).toBeUndefined()
   })
 
   it('accept the options of set', async () => {
-    await world.run(kv.setJson('k', 1, { version: 0 }))
-    await expect(world.run(kv.setJson('k', 2, { version: 0 }))).rejects.toThrow(ConflictError)
-    expect(await world.run(kv.getJson('k'))).toBe(1)
+    await world.run(kv.json().set('k', 1, { version: 0 }))
+    await expect(world.run(kv.json().set('k', 2, { version: 0 }))).rejects.toThrow(ConflictError)
+    expect(await world.run(kv.json().get('k'))).toBe(1)
   })
 
   it('name the key in the error if its value is not JSON', async () => {
     await world.run(kv.set('k', 'hello'))
-    await expect(world.run(kv.getJson('k'))).rejects.toThrow(/^The value of "k" is not JSON/)
+    await expect(world.run(kv.json().get('k'))).rejects.toThrow(/^The value of "k" is not JSON/)
   })
 
   const cycle: { self?: unknown } = {}
   cycle.self = cycle
   it.each<[string, unknown]>([['undefined', undefined], ['a function', () => {}], ['a bigint', 1n], ['a cycle', cycle]])('refuse %s', async (_, value) => {
-    await expect(kv.setJson('k', value)).rejects.toThrow(InvalidArgumentError)
+    await expect(kv.json().set('k', value)).rejects.toThrow(InvalidValueError)
     expect(kv.sent.size).toBe(0)
   })
 })

@@ -3,7 +3,7 @@ import {
   BusyError, ConflictError, InvalidArgumentError, LeaseNotFoundError, LockLostError, SessionExpiredError, TooLargeError, UnknownOutcomeError
 } from '../../../src/errors.js'
 import { isWithin } from '../../../src/base/bytes.js'
-import { decodeKvCommand } from '../../../src/machine/index.js'
+import { decodeKvCommand } from '../../../src/kv/index.js'
 import { encodeKvResult } from '../../../src/kv/definitions/kv-result.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../../src/api/kv-limits.js'
 import {

@@ -35,7 +35,7 @@ class Leases {
       renewals: new Renewals({ ...context, clusterId: () => undefined, keepAlive: async (_ids, { signal }) => [await keepAlive(signal).catch(asEnd)] }),
       renew: async (_lease, signal) => { await keepAlive(signal) },
       leases: {
-        grant: async options => await this.grant(options),
+        grant: async options => ({ ...await this.grant(options), claim: 'c' }),
         revoke: async id => {
           this.revoked.push(id)
           await this.revoke(id)

@@ -1,6 +1,6 @@
 import { fromString as bytes } from 'uint8arrays/from-string'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { encodeKvCommand } from '../../../src/machine/index.js'
+import { encodeKvCommand } from '../../../src/kv/index.js'
 import { openSession } from '../../../src/requests/handle/session.js'
 import { SimClient } from '../../recipes/support/client.js'
 import { World } from '../../recipes/support/world.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkKnown } from '../../../src/requests/member/command-gate.js'
-import { encodeBundle, encodeKvCommand } from '../../../src/machine/index.js'
+import { encodeBundle, encodeKvCommand } from '../../../src/kv/index.js'
 import { InvalidArgumentError, MembershipError } from '../../../src/errors.js'
 import { failureOf } from '../../../src/wire/index.js'
 import { explainError, explainRefused, outdatedError } from '../../../src/requests/protocol/outdated.js'
@@ -8,9 +8,9 @@ import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
 import type { PeerId } from '@libp2p/interface'
 
 const OLD = encodeKvCommand({ type: 'grant', ttl: 1_000 })
-const NEW = encodeKvCommand({ type: 'line-cancel', claim: new Uint8Array(16), ttl: 1_000 })
+const NEW = encodeKvCommand({ type: 'rewrite', key: Uint8Array.of(1) })
 const IN_SESSION = encodeKvCommand({ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: NEW })
-const behind = { current: 1, require: async (_set: number, feature: string) => { throw outdatedError(feature, '/raft/test', ['B']) } }
+const behind = { current: 14, require: async (_set: number, feature: string) => { throw outdatedError(feature, '/raft/test', ['B']) } }
 
 const known = async (sets: Parameters<typeof checkKnown>[1], bytes: Uint8Array): Promise<PendingWrite> => await checkKnown(PendingWrite.of(bytes), sets)
 
@@ -20,7 +20,7 @@ describe('a leader whose group lacks the newest command set', () => {
   })
 
   it.each([NEW, IN_SESSION])('refuses a new command, and names the old members', async command => {
-    await expect(known(behind, command)).rejects.toThrow(/^The command "line-cancel" needs a newer version .*: B\. Upgrade/)
+    await expect(known(behind, command)).rejects.toThrow(/^The command "rewrite" needs a newer version .*: B\. Upgrade/)
   })
 
   it('proposes the other commands of a bundle', async () => {
@@ -30,16 +30,10 @@ describe('a leader whose group lacks the newest command set', () => {
     expect((await known(behind, encodeBundle([NEW, NEW]))).commands).toEqual([])
   })
 
-  it('keeps the deletion of a range off the rows of the clock, until all members spare them', async () => {
-    const deletion = (from: number): Uint8Array => encodeKvCommand({ type: 'txn', compare: [], then: [], else: [{ type: 'delete-range', from: Uint8Array.of(from) }] })
-    await expect(known({ ...behind, current: 5 }, deletion(0))).rejects.toThrow(/^The deletion of a range that includes .* newer version/)
-    for (const [current, from] of [[5, 1], [1, 0], [6, 0]]) expect((await known({ ...behind, current }, deletion(from))).bytes).toEqual(deletion(from))
-  })
-
   it('proposes a new command once the group has moved to its set', async () => {
     const required: number[] = []
-    expect((await known({ current: 3, require: async set => { required.push(set) } }, NEW)).bytes).toBe(NEW)
-    expect(required).toEqual([4])
+    expect((await known({ current: 14, require: async set => { required.push(set) } }, NEW)).bytes).toBe(NEW)
+    expect(required).toEqual([15])
   })
 })
 
@@ -48,7 +42,7 @@ describe('the refusal of a member that cannot decode a command', () => {
   const refuser = { namespace: '/raft/test', peer: 'B' as unknown as PeerId }
 
   it('names that member if the command is new', () => {
-    expect(explainError(refusal, PendingWrite.of(NEW), refuser)).toEqual(outdatedError('The command "line-cancel"', '/raft/test', ['B']))
+    expect(explainError(refusal, PendingWrite.of(NEW), refuser)).toEqual(outdatedError('The command "rewrite"', '/raft/test', ['B']))
     const refused = [0, 1].map(position => ({ position, failure: failureOf(refusal) }))
     const explained = explainRefused({ index: 0, result: encodeBundle([]), refused }, PendingWrite.of(encodeBundle([OLD, NEW])), refuser)
     expect(explained.refused?.map(({ failure }) => failure?.name)).toEqual([InvalidArgumentError.name, MembershipError.name])

@@ -10,14 +10,14 @@ import { encode, MAX_PAGE, PAGE, toSet, toTxn } from '../../../src/requests/hand
 import { MemberQueries } from '../../../src/kv/local/member-queries.js'
 import { ArrivalOrder } from '../../../src/requests/member/arrival-order.js'
 import { MemberWrites } from '../../../src/requests/member/member-writes.js'
-import { SharedEntries } from '../../../src/node/member/requests/shared-writes.js'
+import { leaderQueue } from '../../node/support/leader-queue.js'
 import { MemberState } from '../../../src/member/context/member-state.js'
 import { PollLimit, SCANS } from '../../../src/mesh/peers/poll-limit.js'
 import { resolveJoinOptions } from '../../../src/api/options.js'
 import { Deadlines } from '../../../src/base/async/signals.js'
 import { systemClock } from '../../../src/base/async/clock.js'
 import { Scheduler } from '../../../src/scheduling/scheduler.js'
-import { decodeBundle, decodeKvResult, encodeBundle, MAX_BUNDLE_BYTES } from '../../../src/machine/index.js'
+import { decodeBundle, decodeKvResult, encodeBundle, MAX_BUNDLE_BYTES } from '../../../src/kv/index.js'
 import { decodeLease, encodeLease, leaseKey } from '../../../src/kv/rules/leases.js'
 import { byteString } from '../../../src/base/bytes.js'
 import { MemoryKv } from '../../machine/memory-view.js'
@@ -84,15 +84,17 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), scheduler: new Scheduler(systemClock), ...fields.node }
   }
   const queries = new MemberQueries({ ...parts, share: parts.node.scheduler.serving('/raft/a'), access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
-  const calls = { writes: operations, reads: operations, admin: operations, callLeader: operations.callLeader }
+  const calls = { writes: operations, reads: operations, admin: operations, callLeader: operations.callLeader, transfer: operations.transfer }
   return { host: { ...parts, ...calls, access, formation, membership, peers, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
 }
+
+/** The requests have short timeouts, which must not pass on a busy machine. */
+const stoppedClock = Object.assign(Object.create(systemClock) as typeof systemClock, { now: () => 0 })
 
 /** The parts of an open group that a leader's write passes. */
 const openGroupOf = ({ member: { group } }: RequestHost): object => ({
   membership: {},
-  throttle: { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) },
-  entries: new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, clock: systemClock, nextTurn: systemClock })
+  queue: leaderQueue(stoppedClock, group as never)
 })
 
 const request = (action: Partial<RequestBody>, more: Partial<RequestBody> = {}): RequestBody => ({ namespace: '/raft/t', forwarded: false, timeoutMs: 100, ...more, ...action })
@@ -402,15 +404,6 @@ describe('handleRequest', () => {
     expect(operations.propose.mock.calls.map(([write]) => write.bytes)).toEqual([never, encodeBundle([revoke(5), never])])
   })
 
-  it('forwards in its own name what a peer without a role gives up, because an older leader would refuse that peer', async () => {
-    const state = { revision: 9, leasesOf: () => 1, leaseOwner: () => 'weak', leaseKeys: async () => [utf8('\0lock/a\0')] }
-    const policy = encodePolicy(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'none'))
-    const { host, operations } = fake({ policy, member: { leading: false, group: undefined }, kv: { state, readable: async () => ({ kv: state }) } })
-    const command = encode({ type: 'revoke', leases: [3], expired: false })
-    await handleRequest(host, request({ propose: { command, kv: true } }), { peer: 'weak' })
-    expect(operations.propose).toHaveBeenCalledWith(writeOf(command), true, expect.objectContaining({ origin: undefined }))
-  })
-
   it('lets a stranger use as many leases in one command as a double barrier needs, and no more', async () => {
     const { host, operations, leaseKeys } = withLeases()
     leaseKeys.mockImplementation(async () => [utf8('k')])
@@ -541,7 +534,7 @@ describe('handleRequest', () => {
 
   it('counts join requests, also those that a non-member claims to forward', async () => {
     const enter = vi.fn()
-    const { host } = fake({ node: { joins: { enter } } })
+    const { host } = fake({ node: { joins: { enter }, openings: { hasBacklog: false } } })
     const join = { body: new Uint8Array(0), publicKey: new Uint8Array(0), signature: new Uint8Array(0) }
     await handleRequest(host, request({ join }, { forwarded: true }), asker)
     expect(enter).not.toHaveBeenCalled()

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../../src/base/async/clock.js'
 import { Deadlines } from '../../../src/base/async/signals.js'
 import { DiskFullError } from '../../../src/errors.js'
-import { encodeBundle, encodeKvCommand } from '../../../src/machine/index.js'
+import { encodeBundle, encodeKvCommand } from '../../../src/kv/index.js'
 import { MemberReads } from '../../../src/requests/member/member-reads.js'
 import { MemberWrites } from '../../../src/requests/member/member-writes.js'
-import { SharedEntries } from '../../../src/node/member/requests/shared-writes.js'
+import { leaderQueue } from '../../node/support/leader-queue.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
 import type { MemberWritesInit } from '../../../src/requests/member/member-writes.js'
@@ -49,15 +49,13 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   const log: Uint8Array[] = []
   let noSpace: Error | undefined = new DiskFullError('no room')
   const group = { propose: async ([entry]: Uint8Array[]) => [{ index: log.push(entry), result: entry }] }
-  const pace = { clock: systemClock, nextTurn: systemClock }
-  const entries = new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, ...pace })
-  const throttle = { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) }
+  const queue = leaderQueue(systemClock, group as never)
   const operations = new MemberWrites({
     member: { checkOpen: () => {}, leading: true, group },
     node: { self: 'self', clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
     options: { limits: {} },
     access: {},
-    openGroup: () => ({ throttle, entries, membership: {} }),
+    openGroup: () => ({ queue, membership: {} }),
     resuming: () => undefined,
     datesCheckedAfter: () => undefined
   } as unknown as MemberWritesInit)

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { NEEDED_SETS } from '../../../src/base/command-set.js'
 import { factsOf } from '../../../src/errors.js'
 import { WriteMemory } from '../../../src/requests/protocol/write-memory.js'
 import { RecentWrites } from '../../../src/requests/member/recent-writes.js'
@@ -15,7 +14,6 @@ class Leader {
   term = 1
   /** The commit index of the group, if another member leads by now. */
   committedElsewhere: number | undefined
-  commandSet: number = NEEDED_SETS.writeIds
 
   constructor (memory = new WriteMemory(standing)) { this.writes = new RecentWrites(memory) }
 
@@ -26,7 +24,7 @@ class Leader {
 
   /** Returns the index of an earlier copy, "appended", or the hint or name of the error. */
   async copy (id: string, { after = 0, principal = 'me', caller = undefined as string | undefined, appended = Promise.resolve(APPENDED) } = {}): Promise<number | string> {
-    const status = (): unknown => ({ committedConfiguration: { commandSet: this.commandSet }, commit: this.index, lastIndex: this.index })
+    const status = (): unknown => ({ commit: this.index, lastIndex: this.index })
     const group = { namespace: '/raft/a', status, readIndex: async () => this.committedElsewhere ?? this.index } as GroupHandle
     return await this.writes.once(group, { id, after, leftOut: [], caller }, principal, async () => await appended)
       .then(done => done === APPENDED ? 'appended' : done.index, (error: Error & { outcome: string }) => {
@@ -44,11 +42,10 @@ describe('a leader', () => {
     expect(await leader.copy('b')).toBe('appended')
   })
 
-  it('knows a caller with the rights of a member by its own name, and by the name that an older leader has recorded', async () => {
+  it('knows a caller with the rights of a member by its own name', async () => {
     const leader = new Leader()
     leader.apply('a')
     expect(await leader.copy('a', { principal: 'member', caller: 'me' })).toBe(1)
-    expect(await leader.copy('a', { principal: 'me', caller: 'node' })).toBe(1)
     expect(await leader.copy('a', { principal: 'member', caller: 'node' })).toBe('unknown: no-result')
   })
 
@@ -111,14 +108,6 @@ describe('a leader', () => {
     const leader = new Leader()
     leader.committedElsewhere = 7
     expect(await leader.copy('a', { after: 7 })).toBe('refused: NoLeaderError')
-  })
-
-  it('refuses ids until the group has their command set', async () => {
-    const leader = new Leader()
-    leader.commandSet--
-    expect(await leader.copy('a')).toBe('refused: no-id')
-    leader.commandSet++
-    expect(await leader.copy('a')).toBe('appended')
   })
 })
 

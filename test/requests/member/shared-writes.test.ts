@@ -1,30 +1,32 @@
 import { describe, expect, it } from 'vitest'
 import { NotLeaderError } from '../../../src/errors.js'
-import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../src/machine/index.js'
-import { SharedEntries } from '../../../src/node/member/requests/shared-writes.js'
+import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../src/kv/index.js'
+import { leaderQueue } from '../../node/support/leader-queue.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
-import type { GroupHandle } from '../../../src/engine/index.js'
+import type { LeaderQueue } from '../../../src/requests/member/leader-queue.js'
 import type { Proposed } from '../../../src/requests/protocol/proposed.js'
 
 const put = (key: number, bytes = 0): Uint8Array => Uint8Array.from(encodeKvCommand({ type: 'put', key: Uint8Array.of(key), value: new Uint8Array(bytes) }))
 const [a, b, c, d] = [1, 2, 3, 4].map(key => put(key))
 
 /** A leader whose result of each command is the command. */
-function leader (maxBytes = Infinity, failure?: Error): { entries: SharedEntries, log: Uint8Array[], clock: ManualClock } {
+function leader (maxBytes = Infinity, failure?: Error): { queue: LeaderQueue, log: Uint8Array[], clock: ManualClock } {
   const log: Uint8Array[] = []
   const clock = new ManualClock()
-  const propose = async ([data]: Uint8Array[]): Promise<Proposed[]> => {
+  const propose = async ([data]: readonly Uint8Array[]): Promise<Proposed[]> => {
     if (failure !== undefined) throw failure
     return [{ index: log.push(data), result: data }]
   }
-  const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes, stamp: write => write.bytes })
-  return { entries, log, clock }
+  return { queue: leaderQueue(clock, { propose }, { maxBytes }), log, clock }
 }
 
+const add = (queue: LeaderQueue, bytes: Uint8Array, leaseOwner?: string): Promise<Proposed> =>
+  queue.add({ write: PendingWrite.of(bytes) }, 5_000, { leaseOwner })
+
 async function appended (writes: Uint8Array[], maxBytes?: number): Promise<{ log: Uint8Array[], results: Proposed[] }> {
-  const { entries, log, clock } = leader(maxBytes)
-  const results = Promise.all(writes.map(async write => await entries.append(PendingWrite.of(write), undefined)))
+  const { queue, log, clock } = leader(maxBytes)
+  const results = Promise.all(writes.map(async write => await add(queue, write)))
   await clock.advance(0)
   return { log, results: await results }
 }
@@ -42,16 +44,18 @@ describe('writes that reach a leader together', () => {
   })
 
   it('stay within the limits of a bundle and of the group', async () => {
+    const { queue, log, clock } = leader()
     const many = encodeBundle(Array.from({ length: 1_500 }, () => a))
-    const counts = (await appended([many, many, many, many])).log.map(entry => decodeBundle(entry).length)
-    expect(counts).toEqual([3_000, 3_000])
-    expect(Math.max(...counts)).toBeLessThanOrEqual(MAX_BUNDLE_COMMANDS)
+    const ends = Promise.all(Array.from({ length: 40 }, () => add(queue, many)))
+    await clock.advance(100)
+    await ends
+    expect(Math.max(...log.map(entry => decodeBundle(entry).length))).toBe(MAX_BUNDLE_COMMANDS - MAX_BUNDLE_COMMANDS % 1_500)
     expect((await appended([put(1, 400), put(2, 400), put(3, 400)], 1_024)).log.map(isBundle)).toEqual([true, false])
   })
 
   it('grant each lease for its own caller', async () => {
-    const { entries, log, clock } = leader()
-    for (const owner of ['one', undefined, 'two']) void entries.append(PendingWrite.of(encodeKvCommand({ type: 'grant', ttl: 1_000 })), owner)
+    const { queue, log, clock } = leader()
+    for (const owner of ['one', undefined, 'two']) void add(queue, encodeKvCommand({ type: 'grant', ttl: 1_000 }), owner)
     await clock.advance(0)
     expect(decodeBundle(log[0]).map(one => decodeKvCommand(one))).toMatchObject([{ owner: 'one' }, { type: 'grant' }, { owner: 'two' }])
   })
@@ -59,19 +63,19 @@ describe('writes that reach a leader together', () => {
   it('wait for an entry of many that is under way, unless one of them is large', async () => {
     const log: Uint8Array[] = []
     const clock = new ManualClock()
-    const propose = async ([data]: Uint8Array[]): Promise<never> => await new Promise(() => { log.push(data) })
-    const entries = new SharedEntries({ propose } as unknown as GroupHandle, { namespace: '/raft/t', clock, nextTurn: clock, maxBytes: Infinity, stamp: write => write.bytes })
+    const propose = async ([data]: readonly Uint8Array[]): Promise<never> => await new Promise(() => { log.push(data) })
+    const queue = leaderQueue(clock, { propose })
     const large = put(9, 5_000)
     for (const turn of [[a, b, c, d], [a], [b], [large]]) {
-      for (const write of turn) void entries.append(PendingWrite.of(write), undefined)
+      for (const write of turn) void add(queue, write)
       await clock.advance(0)
     }
     expect(log).toEqual([encodeBundle([a, b, c, d]), encodeBundle([a, b, large])])
   })
 
   it('are all refused if their entry is', async () => {
-    const { entries, clock } = leader(Infinity, new NotLeaderError('no'))
-    const ends = Promise.allSettled([entries.append(PendingWrite.of(a), undefined), entries.append(PendingWrite.of(b), undefined)])
+    const { queue, clock } = leader(Infinity, new NotLeaderError('no'))
+    const ends = Promise.allSettled([add(queue, a), add(queue, b)])
     await clock.advance(0)
     expect(await ends).toMatchObject([{ reason: expect.any(NotLeaderError) }, { reason: expect.any(NotLeaderError) }])
   })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { errorFromWire, QuotaExceededError, TooLargeError } from '../../../src/errors.js'
-import { encodeBundle } from '../../../src/machine/index.js'
+import { encodeBundle } from '../../../src/kv/index.js'
 import { encodeKvOk, encodeKvResult } from '../../../src/kv/definitions/kv-result.js'
 import { withQuotaErrors } from '../../../src/requests/protocol/quota-results.js'
 

@@ -57,6 +57,14 @@ describe('a repeated write', () => {
     expect(errors.map(error => after(error).later.mustWait('a'))).toEqual([true, true, true, false])
   })
 
+  it('lets no later write overtake it on a shorter path', async () => {
+    const { write, later } = after()
+    write.begin(TO)
+    expect([later.mustWait('a'), later.mustWait('leader')]).toEqual([false, true])
+    await write.outcome(Promise.resolve(6), index => index)
+    expect(later.mustWait('leader')).toBe(false)
+  })
+
   it('holds later writes back after an attempt that has sent nothing, until it is sent', () => {
     const { write, later } = after()
     write.failed(REFUSED)

@@ -1,6 +1,6 @@
 import { Client } from '../../../src/requests/client/client.js'
 import { PastRows } from '../../../src/kv/rows/past-rows.js'
-import { KvMachine } from '../../../src/machine/index.js'
+import { KvMachine } from '../../../src/kv/index.js'
 import { BufferedView } from '../../../src/kv/rows/buffered-view.js'
 import { CommandStreams } from '../../../src/mesh/command-port.js'
 

@@ -94,7 +94,7 @@ async function queueCalls ({ measure, covers }: Scene, queue: Queue): Promise<vo
 
   await measure('queue.configure', () => queue.configure({ keep: { count: 5_000 } }))
   await measure('queue.setLimits', () => queue.setLimits({ concurrency: 5_000 }))
-  for (const call of ['settings', 'limits', 'counts', 'length', 'pause', 'resume'] as const) await measure<unknown>(`queue.${call}`, () => queue[call]())
+  for (const call of ['settings', 'limits', 'counts', 'pause', 'resume'] as const) await measure<unknown>(`queue.${call}`, () => queue[call]())
   await measure('queue.peek', () => queue.peek({ limit }))
   for (const state of ['ready', 'delayed', 'taken', 'dead'] as const) await measure(`queue.list, ${state}`, () => queue.list(state, { limit }))
   await measure('deadLetters.list', () => queue.deadLetters.list({ limit }))

@@ -7,7 +7,7 @@ import { Random } from '../random.js'
 import type { RowDamage } from './damaged-rows.js'
 import type { Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
-import type { KvMachine } from '../../../src/machine/index.js'
+import type { KvMachine } from '../../../src/kv/index.js'
 import type { StoreOp } from '../../../src/storage/index.js'
 
 const text = new TextDecoder()

@@ -4,7 +4,7 @@ import type { RowDamage } from './damaged-rows.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { Random } from '../random.js'
-import type { KvMachine } from '../../../src/machine/index.js'
+import type { KvMachine } from '../../../src/kv/index.js'
 import type { StoreOp } from '../../../src/storage/index.js'
 
 /** Time limit for a moment in which an older copy of a disk is safe, and the interval of the checks. */

@@ -9,7 +9,7 @@ import { parseHeader } from '../../../src/backup/backup-file.js'
 import type { RowDamage } from './damaged-rows.js'
 import type { Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
-import type { KvMachine } from '../../../src/machine/index.js'
+import type { KvMachine } from '../../../src/kv/index.js'
 import type { Cluster } from '../../../src/member/cluster.js'
 import type { StoreOp } from '../../../src/storage/index.js'
 

@@ -1,4 +1,3 @@
-import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { programKinds } from './programs/index.js'
 import type { StepCosts } from './step-costs.js'
 import type { ProgramKind } from './programs/index.js'
@@ -41,8 +40,8 @@ export interface NamespacePlan {
   readonly learners: readonly number[]
 }
 
-/** A node that begins with an older version. Without `upgradeAtMs`, counted from the start of the programs, it is upgraded after healing. */
-export interface OlderNode { readonly index: number, readonly commandSet: number, readonly upgradeAtMs?: number }
+/** A node that begins with the least command set. Without `upgradeAtMs`, counted from the start of the programs, it is upgraded after healing. */
+export interface OlderNode { readonly index: number, readonly upgradeAtMs?: number }
 
 /** All times are in simulated ms. `every` contains the mean time between two faults of a kind. Infinity means that there are none. */
 export interface Plan {
@@ -189,7 +188,6 @@ export function withOlderNodes (plan: Plan, random: Random): Plan {
   const first = random.int(0, plan.nodes - 1)
   const older = Array.from({ length: plan.nodes }, (_, index) => index).filter(index => index === first || random.chance(0.3)).map(index => ({
     index,
-    commandSet: random.chance(0.5) ? 1 : random.int(1, COMMAND_SET - 1),
     upgradeAtMs: random.chance(0.85) ? random.int(0, Math.floor(0.7 * plan.chaosMs)) : undefined
   }))
   const added: ProgramKind[] = ['lockers', random.pick(['handlers', 'dispatchers', 'expirers'] as const)]

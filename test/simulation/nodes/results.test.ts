@@ -35,22 +35,6 @@ it('results and progress reach a member in a snapshot, and it goes on pruning by
   })
 })
 
-it('keep is refused as a whole while a member is too old for it, and jobs go on', async () => {
-  await inMacrotask(() => {
-    const triangle = new Triangle({ older: [{ index: 1, commandSet: 5 }] })
-    const { world } = triangle
-    const queue = triangle.client(world.nodes[0], world.nodes[2]).queue(REPORTS)
-    const [refusal, settings, length] = triangle.await('a job is done', async () => {
-      const refusal = await queue.configure({ keep: { count: 5 }, maxAttempts: 9 }).catch((error: Error) => error)
-      await queue.push('a')
-      await (await queue.pop())[0].ack({ result: 'A' })
-      return [refusal, await queue.settings(), await queue.length()] as const
-    })
-    expect(refusal).toMatchObject({ name: 'MembershipError', message: expect.stringMatching(`^The setting keep of a queue needs a newer .*${world.nodes[1].peer}`) })
-    expect([settings.keep, settings.maxAttempts, length]).toEqual([undefined, 5, { ready: 0, taken: 0, dead: 0 }])
-  })
-})
-
 it('the oracle notices a result that is not the one of its ack', async () => {
   const { add } = FinishedItems.prototype
   vi.spyOn(FinishedItems.prototype, 'add').mockImplementation(function (this: FinishedItems, sequence, taken, end, timeline) {

@@ -1,7 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { startWaits, waitKinds } from '../../../integration/support/overload/waits.js'
-import { InvalidArgumentError } from '../../../src/errors.js'
-import { KvMachine } from '../../../src/machine/index.js'
+import { KvMachine } from '../../../src/kv/index.js'
 import { OWN_POLLS } from '../../../src/requests/handle/long-polls.js'
 import { UNPOLLED_MS } from '../../../src/kv/local/wait-sets.js'
 import { PollLimit } from '../../../src/mesh/peers/poll-limit.js'
@@ -242,17 +241,6 @@ describe('many watches of one handle', () => {
       group.idle(200)
       expect(followers[n].seen).toEqual(['a'])
     }
-  }))
-
-  it('poll one by one at older members, and back off when those refuse', inGroup(group => {
-    for (const node of group.members) Object.assign(hostOf(node).node, { polls: new PollLimit(20) })
-    group.intercept = async (body, send) => isForSet(body) ? await Promise.reject(new InvalidArgumentError('unknown request')) : await send()
-    const followers = group.follow(COUNT)
-    group.idle(2_000)
-    expect(group.idle(2_000)).toBeLessThan(1_000)
-    group.await('most end', async () => await Promise.all(followers.splice(30).map(({ watch }) => watch.return?.())))
-    group.write(30, 'a')
-    group.expectSeen(followers, ['a'])
   }))
 })
 

@@ -33,9 +33,6 @@ import type { ScrubLimits } from '../../../src/member/context/scrubs.js'
 import type { NodeContext } from '../../../src/member/context/node-context.js'
 import type { NodeInit } from '../../../src/node/assemble-node.js'
 
-/** Versions with an older command set send no reports on their health. */
-const HEALTH_REPORTS_SET = 7
-
 /** A computer with a disk and changing processes. Without namespaces, it is the computer of a client. */
 export class SimNode {
   readonly name: string
@@ -117,10 +114,6 @@ export class SimNode {
     this.stops = new Stops()
     const assembled = this.assembled = new AssembledNode(this.surroundings(life), this.stops)
     this.context = assembled.context
-    if (this.commandSet < HEALTH_REPORTS_SET) {
-      this.context.health?.stop()
-      this.context = { ...this.context, health: undefined }
-    }
     this.started = assembled.start().catch((error: Error) => { if (this.life === life) world.failed(this, error) })
     assembled.afterStart()
     for (const plan of this.wanted.values()) this.join(plan)

@@ -1,28 +1,31 @@
+import { UnsupportedProtocolError } from '@libp2p/interface'
 import { asReceived, settleWith } from './sim-messages.js'
-import { Redials } from '../../../src/net/redials.js'
+import { silentLog } from '../../../src/base/log.js'
+import { ConnectionMonitor } from '../../../src/mesh/peers/connection-monitor.js'
+import { Redials } from '../../../src/mesh/redials.js'
 import { failureOf, mayBypass, requestBytes, responseBytes } from '../../../src/wire/command/commands.js'
-import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
+import { COMMAND_PROTOCOL, RequestLostError, UnreachableError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'
 import type { Socket, Sockets } from './sockets.js'
 import type { PeerSockets } from '../../../src/mesh/command-port.js'
 import type { RequestLimits } from '../../../src/wire/command/command-connection.js'
 import type { CommandConnection, RequestBody, Response } from '../../../src/wire/index.js'
-import type { PeerId } from '@libp2p/interface'
+import type { Connection, PeerId } from '@libp2p/interface'
 
-/** The command streams of a process in a world with sockets. It stands for `CommandConnections`, and has the real `Redials`. */
+/** The command streams of a process in a world with sockets. It stands for `CommandConnections`, and has the real monitor. */
 export class SocketStreams implements PeerSockets {
   private readonly streams = new Map<string, SocketStream>()
   private readonly opening = new Map<string, Promise<SocketStream>>()
-  private readonly redials: Redials<Socket>
+  private readonly connections = new WeakMap<Socket, Connection>()
+  private readonly redials: Redials
 
   constructor (private readonly sockets: Sockets, private readonly node: SimNode) {
-    this.redials = new Redials<Socket>({
-      clock: node.alive.clock,
-      peers: () => sockets.world.nodes.filter(other => sockets.of(node, other).length > 0).map(({ identity }) => identity.peerId),
-      connections: peer => this.socketsTo(peer),
-      isAwaited: socket => socket === (this.opened(socket.other.node.peer)?.socket ?? socket),
-      dial: async peer => await sockets.dial(node, sockets.world.nodeOf(peer.toString())),
-      abandon: socket => { socket.abort() }
+    const all = (): Socket[] => sockets.world.nodes.flatMap(other => sockets.of(node, other))
+    this.redials = new Redials({
+      monitor: new ConnectionMonitor({ clock: node.alive.clock, log: silentLog, signal: new AbortController().signal }),
+      connections: peer => (peer === undefined ? all() : this.socketsTo(peer)).map(socket => this.connectionOf(socket)),
+      hasStream: peer => this.opened(peer) !== undefined,
+      dial: async peer => await sockets.dial(node, sockets.world.nodeOf(peer.toString()))
     })
   }
 
@@ -58,6 +61,24 @@ export class SocketStreams implements PeerSockets {
     })
     this.opening.set(peer, opening)
     return opening
+  }
+
+  /** Returns a socket in the form of a libp2p connection. */
+  private connectionOf (socket: Socket): Connection {
+    const { peer, identity } = socket.other.node
+    const hasStream = (): boolean => this.opened(peer)?.socket === socket
+    const connection = this.connections.get(socket) ?? {
+      remotePeer: identity.peerId,
+      direct: true,
+      timeline: { open: socket.openedAt },
+      maConn: { socket: { get bytesRead () { return socket.received } } },
+      get status () { return socket.isOpen ? 'open' : 'aborted' },
+      get streams () { return hasStream() ? [{ protocol: COMMAND_PROTOCOL, direction: 'outbound' }] : [] },
+      newStream: async () => { throw await socket.probe() ? new UnsupportedProtocolError() : new Error('the connection was closed') },
+      abort: () => { socket.abort() }
+    } as unknown as Connection
+    this.connections.set(socket, connection)
+    return connection
   }
 
   private socketsTo (peer: PeerId | string): Socket[] { return this.sockets.of(this.node, this.sockets.world.nodeOf(peer.toString())) }

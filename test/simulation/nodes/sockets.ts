@@ -1,4 +1,3 @@
-import { defer } from '../../../src/base/async/deferred.js'
 import { SEGMENT_BYTES } from '../../../src/mesh/libp2p/signs-of-life.js'
 import type { Life } from './life.js'
 import type { SimNode } from './sim-node.js'
@@ -120,6 +119,7 @@ interface Message { left: number, hasBegun: boolean, readonly arrive: () => void
 /** One end of a connection. It has streams, which keep their order and lose nothing while the connection lives. */
 export class Socket {
   readonly other: Socket
+  readonly openedAt: number
   isOpen = true
   received = 0
   /** Called when this end closes. */
@@ -133,12 +133,11 @@ export class Socket {
   private lastArrival = 0
   private written = 0
   private sign = { checkAt: 0, written: 0 }
-  private quiet = { ms: 0, received: 0, at: 0 }
 
   constructor (private readonly sockets: Sockets, readonly node: SimNode, peer: SimNode, other?: Socket) {
     this.life = node.alive
     this.address = sockets.accessOf(node).address
-    this.quiet.at = this.life.clock.now()
+    this.openedAt = sockets.world.scheduler.now
     this.other = other ?? new Socket(sockets, peer, node, this)
     this.listeners.add(this.life.onDeath(() => { this.abort() }))
   }
@@ -176,26 +175,14 @@ export class Socket {
     scheduler.after(Math.max(mesh.delay(this.node, other.node), this.lastArrival - scheduler.now), reset)
   }
 
-  /** This method and the next two stand for those of `ConnectionRecord`. */
+  /** Makes a round trip. Resolves with false if this end closes first. */
   async probe (): Promise<boolean> {
     if (!this.isOpen) return false
-    const { promise, resolve } = defer<boolean>()
+    const { promise, resolve } = Promise.withResolvers<boolean>()
     const onClose = (): void => { resolve(false) }
     this.listeners.add(onClose)
     this.send('probe', SHORT_BYTES, () => { this.other.send('probe', SHORT_BYTES, () => { resolve(true) }) })
     return await promise.finally(() => this.listeners.delete(onClose))
-  }
-
-  update (intervalMs: number): { quietMs: number } {
-    const { quiet, received } = this
-    const at = this.life.clock.now()
-    this.quiet = { ms: received > quiet.received ? 0 : quiet.ms + Math.min(intervalMs, at - quiet.at), received, at }
-    return { quietMs: this.quiet.ms }
-  }
-
-  silenceFromNow (): () => boolean {
-    const { received } = this
-    return () => this.isOpen && this.received === received
   }
 
   private transmit (): void {

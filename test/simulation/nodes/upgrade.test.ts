@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
+import { encodeKvCommand } from '../../../src/kv/index.js'
 import { CommandSets } from '../../../src/member/membership/command-sets.js'
 import { inMacrotask } from './drain.js'
 import { drawPlan, faultKinds } from './plan.js'
@@ -26,7 +27,7 @@ const plan: Plan = {
   meetAfterMs: undefined,
   every: Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every'],
   programs: ['lockers'],
-  older: [{ index: 1, commandSet: 1, upgradeAtMs: 300 }]
+  older: [{ index: 1, upgradeAtMs: 300 }]
 }
 
 async function run (): Promise<World> {
@@ -37,33 +38,34 @@ async function run (): Promise<World> {
 
 afterEach(() => { vi.restoreAllMocks() })
 
-it('locks are taken with the old commands before an upgrade, and with the new one after it', async () => {
-  const types = [...(await run()).watch.replayOf(namespace.group).steps.values()].map(({ command }) => command?.type)
-  expect(types.find(type => type === 'grant' || type === 'line-join')).toBe('grant')
-  expect(types.filter(type => type === 'line-join').length).toBeGreaterThan(3)
-})
-
 it('the oracle notices a leader that takes an old member for a new one', async () => {
   const { heard } = CommandSets.prototype
   vi.spyOn(CommandSets.prototype, 'heard').mockImplementation(function (this: CommandSets, member) { heard.call(this, member, COMMAND_SET) })
-  await expect(run()).rejects.toThrow(/requires command set \d+, and its member n1 knows 1/)
+  await expect(run()).rejects.toThrow(/requires command set \d+, and its member n1 knows 14/)
+})
+
+/** Proposes a command of the newest set while one member is old. Returns the error, if there is one. */
+function proposeNew (world: World): unknown {
+  const [first, , last] = world.nodes
+  for (const node of world.nodes.slice(0, 3)) node.start()
+  const key = Uint8Array.of(1)
+  const command = encodeKvCommand({ type: 'txn', compare: [], then: [{ type: 'replace', key, value: key }], else: [] })
+  const outcome = world.await('the new command ends', 10_000, async () => {
+    return await first.hosts.get(namespace.name)?.cluster.propose('a write', command).catch((error: Error) => error)
+  })
+  world.await('a write ends', 10_000, async () => await last.hosts.get(namespace.name)?.cluster.set('key', 'value'))
+  world.watch.finished()
+  world.check()
+  return outcome
+}
+
+it('a new command is refused while a member is too old for it', async () => {
+  const world = new World(1, { plan })
+  const refusal = await inMacrotask(() => proposeNew(world))
+  expect(refusal).toMatchObject({ name: 'MembershipError', message: expect.stringContaining(world.nodes[1].peer) })
 })
 
 it('the oracle notices a new command before its set is required', async () => {
   vi.spyOn(CommandSets.prototype, 'current', 'get').mockReturnValue(COMMAND_SET)
-  await expect(run()).rejects.toThrow(/has a command "[\w-]+" of set \d+, and the group has set 1/)
-})
-
-it('a namespace is not deleted while a member is too old for that', async () => {
-  const world = new World(1, { plan })
-  await inMacrotask(() => {
-    const [first, old, last] = world.nodes
-    old.installedSet = 4
-    for (const node of [first, old, last]) node.start()
-    const refusal = world.await('destroy ends', 10_000, async () => {
-      return await first.hosts.get(namespace.name)?.cluster.destroy().catch((error: Error) => error)
-    })
-    expect(refusal).toMatchObject({ name: 'MembershipError', message: expect.stringContaining(old.peer) })
-    world.await('a write ends', 10_000, async () => await last.hosts.get(namespace.name)?.cluster.set('key', 'value'))
-  })
+  await expect(inMacrotask(() => proposeNew(new World(1, { plan })))).rejects.toThrow(/"txn" of set 15, and the group has set 14/)
 })

@@ -1,4 +1,4 @@
-import { COMMAND_SET, commandSetOf } from '../../../src/base/command-set.js'
+import { COMMAND_SET, commandSetOf, LEAST_COMMAND_SET } from '../../../src/base/command-set.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 
@@ -8,7 +8,7 @@ import type { World } from './world.js'
  */
 export class Upgrades {
   constructor (private readonly world: World) {
-    for (const { index, commandSet } of world.plan.older) world.nodes[index].installedSet = commandSet
+    for (const { index } of world.plan.older) world.nodes[index].installedSet = LEAST_COMMAND_SET
   }
 
   /** Whether all nodes run the newest version. */

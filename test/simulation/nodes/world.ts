@@ -7,7 +7,7 @@ import { programsOf } from './programs/index.js'
 import { SimNetwork } from './sim-network.js'
 import { SimNode } from './sim-node.js'
 import { Upgrades } from './upgrades.js'
-import { commandSetOf, NEEDED_SETS } from '../../../src/base/command-set.js'
+import { commandSetOf } from '../../../src/base/command-set.js'
 import { serve } from '../../../src/requests/member/command-handlers.js'
 import { judge } from './verdict.js'
 import { Watch } from './watch.js'
@@ -153,9 +153,7 @@ export class World {
 
   /** Serves a request that has arrived. Undefined resets the request instead of answering it. */
   serve (from: SimNode, to: SimNode, body: RequestBody): Promise<Answer | undefined> {
-    // An older version skips the field in which a write with an id travels.
-    const isUnknown = body.propose?.once !== undefined && to.commandSet < NEEDED_SETS.writeIds
-    return serve(to.hosts, to.shared, isUnknown ? { ...body, propose: undefined } : body, { peer: from.peer })
+    return serve(to.hosts, to.shared, body, { peer: from.peer })
   }
 
   /** Returns the state machine with which a node joins. Undefined: the key-value store. */
@@ -339,7 +337,7 @@ export class World {
   /** Called when an event and its promise reactions have run. */
   protected afterEvent (): void {}
 
-  protected check (): void {
+  check (): void {
     if (this.violation !== undefined) throw this.violation
   }
 

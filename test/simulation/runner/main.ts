@@ -1,3 +1,4 @@
+import '../../../src/base/polyfill.js'
 import { availableParallelism } from 'node:os'
 import { pastFaults } from '../past-faults.js'
 import { suites } from '../suites.js'

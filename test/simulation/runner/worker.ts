@@ -1,3 +1,4 @@
+import '../../../src/base/polyfill.js'
 import { setImmediate } from 'node:timers/promises'
 import { skipExplanations } from '../replay.js'
 import { suites } from '../suites.js'

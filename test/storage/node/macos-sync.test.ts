@@ -1,7 +1,6 @@
 // On macOS, libuv makes both `sync` and `datasync` of a file handle with F_FULLFSYNC. These tests only pretend to run there.
 import { open } from 'node:fs/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { defer } from '../../../src/base/async/deferred.js'
 import { utf8Bytes } from '../../../src/base/bytes.js'
 import { StorePoisonedError } from '../../../src/errors.js'
 import { nodeKey } from '../../../src/storage/keys.js'
@@ -35,7 +34,7 @@ describe.runIf(process.platform === 'linux')('a store on macOS', () => {
     ['an entry', [ENTRY], 'datasync'], ['a vote', [VOTE], 'datasync'], ['a row', [ROW], 'sync'], ['an entry with a row', [ENTRY, ROW], 'sync']
   ] as const)("confirms %s only when the drive's cache is flushed", async (_what, ops, call) => {
     const { store, [call]: spy } = await storeOn('darwin')
-    const [called, flushed, confirmed] = [defer(), defer(), vi.fn()]
+    const [called, flushed, confirmed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>(), vi.fn()]
     spy.mockImplementationOnce(async () => {
       called.resolve()
       await flushed.promise

@@ -49,7 +49,7 @@ describe('the streams of a peer', () => {
     await Promise.resolve()
     const base = { namespace: '/raft/t', forwarded: false, timeoutMs: 1 }
     const requests: Request[] = [{ ...base, id: 1, propose: { command: large.slice(0, 5), kv: true } }, { ...base, id: 2, get: { key: large.slice(0, 1), consistency: Consistency.STALE } }]
-    stream.deliver(joinFrames([encodeCommandHello(), encodeFrame(CommandFrame.codec(), { requests, responses: [], cancels: [] })]))
+    stream.deliver(joinFrames([encodeCommandHello(), encodeFrame(CommandFrame, { requests, responses: [], cancels: [] })]))
     await new Promise(resolve => { setImmediate(resolve) })
     const failures = stream.frames.flatMap(frame => CommandFrame.decode(frame).responses).map(({ id, failure }) => [id, failure?.name])
     expect(failures).toEqual([[1, 'UnknownOutcomeError'], [2, 'TooLargeError']])
@@ -77,7 +77,7 @@ describe('the streams of a peer', () => {
       { ...base, id: 4, publish: { topic: 't', data: bytes } },
       { ...base, id: 5, propose: { command: bytes, kv: true } }
     ]
-    stream.deliver(joinFrames([encodeCommandHello(), encodeFrame(CommandFrame.codec(), { requests, responses: [], cancels: [] })]))
+    stream.deliver(joinFrames([encodeCommandHello(), encodeFrame(CommandFrame, { requests, responses: [], cancels: [] })]))
     const kept = waiting.flatMap(({ get, scan, changes, publish, propose }) => [get?.key, scan?.from, scan?.to, changes?.from, changes?.to, publish?.data, propose?.command])
       .filter(found => found !== undefined)
     expect(kept.map(found => [[...found], found.buffer.byteLength])).toEqual(Array.from({ length: 7 }, () => [[1, 2, 3], 3]))

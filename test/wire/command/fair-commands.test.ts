@@ -57,7 +57,7 @@ async function serve (
   let id = 0
   const ask = async (bodies: RequestBody[]): Promise<void> => {
     const requests = bodies.map(body => ({ id: ++id, ...body }))
-    stream.deliver(joinFrames([encodeFrame(CommandFrame.codec(), { requests, responses: [], cancels: [] })]))
+    stream.deliver(joinFrames([encodeFrame(CommandFrame, { requests, responses: [], cancels: [] })]))
     await setImmediate()
   }
   return { stream, served, ask }

@@ -2,6 +2,8 @@ import { streamPair } from '@libp2p/utils'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it, vi } from 'vitest'
+import { silentLog } from '../../../src/base/log.js'
+import { ConnectionMonitor, PATIENCE } from '../../../src/mesh/peers/connection-monitor.js'
 import { GroupKeyRings } from '../../../src/wire/link/group-key-rings.js'
 import { Link } from '../../../src/wire/link/link.js'
 import { linkCounters } from '../../../src/wire/link/link-stats.js'
@@ -17,15 +19,21 @@ import type { Connection, Stream } from '@libp2p/interface'
 const remoteAddr = multiaddr('/ip4/10.0.0.1/tcp/4001')
 
 const PEER = '12D3KooWQoMLsHpq7qkqAWqJDZxJVHVDFpxVNMEzUMZSZqGE2Kwk'
-const timings = { livenessMs: 100, deadMs: 400, abandonMs: 2_000, dialTimeoutMs: 60_000, redialMinMs: 10, redialMaxMs: 100 }
+const timings = { livenessMs: 100, deadMs: 400, dialTimeoutMs: 60_000, redialMinMs: 10, redialMaxMs: 100 }
 
-function held (clock: ManualClock, connection: Connection, own: Partial<LinkHost> = {}): { link: Link, counters: ReturnType<typeof linkCounters> } {
+type Dial = () => Promise<Connection>
+
+function held (
+  clock: ManualClock, connection: Connection, own: Partial<LinkHost> = {}, dial?: Dial
+): { link: Link, counters: ReturnType<typeof linkCounters> } {
+  const monitor = new ConnectionMonitor({ clock, log: silentLog, signal: new AbortController().signal })
   const counters = linkCounters()
   const nothing = (): void => {}
   const host: LinkHost = {
     clock, counters, timings, random: () => 0.5, maxFrameBytes: 1 << 20, maxControlQueueBytes: 1 << 20, maxLogQueueBytes: 1 << 20,
     runOnLimitedConnection: false, self: 'me', groups: new GroupKeyRings(), salt: () => new Uint8Array(32),
-    connections: () => [connection], dial: async () => connection, dialAnother: async () => undefined, schedule: lane => { lane.flush() },
+    connections: () => [connection], dial: async () => connection, schedule: lane => { lane.flush() },
+    checkSilent: async (used, holds, redials) => await monitor.check(used, { kind: 'link', holds, dial: redials ? dial : undefined }),
     onReply: nothing, onUp: nothing, onDown: nothing, onIdle: nothing, warn: nothing, ...own
   }
   const link = new Link(PEER, peerIdFromString(PEER), host)
@@ -35,40 +43,42 @@ function held (clock: ManualClock, connection: Connection, own: Partial<LinkHost
 
 it('a link gives a peer the full time to respond after its first lane is open', async () => {
   const clock = new ManualClock()
-  await clock.advance(10 * timings.abandonMs)
+  const { limitMs } = PATIENCE.link
+  await clock.advance(10 * limitMs)
   const streams = [(await streamPair())[0], (await streamPair())[0]]
   const opened: Array<(stream: Stream) => void> = []
   const aborted: Error[] = []
   const connection = {
-    remoteAddr, newStream: async () => new Promise<Stream>(resolve => { opened.push(resolve) }),
+    remoteAddr, status: 'open', timeline: { open: 0 }, newStream: async () => new Promise<Stream>(resolve => { opened.push(resolve) }),
     abort: (err: Error) => { aborted.push(err) }
   } as unknown as Connection
-  const { link, counters } = held(clock, connection)
+  const { link, counters } = held(clock, connection, { timings: { ...timings, deadMs: 2_000 } })
   const [control, log] = streams as [Stream, Stream]
   opened[0]?.(control)
   await settle()
   expect(link.control.attached).toBe(true)
   expect(link.log.attached).toBe(false)
 
-  link.tick(0)
-  expect(aborted).toEqual([])
-  await clock.advance(timings.abandonMs)
-  link.tick(0)
-  expect(aborted).toEqual([])
+  const pass = async (ms: number): Promise<void> => {
+    for (let left = ms; left > 0; left -= timings.livenessMs) {
+      link.tick(0)
+      await clock.advance(timings.livenessMs)
+    }
+  }
+  await pass(limitMs / 2)
   opened[1]?.(log)
   await settle()
-  link.tick(0)
-  expect(counters.abandoned).toBe(0)
+  await pass(limitMs)
+  expect([aborted, counters.abandoned]).toEqual([[], 0])
 
-  await clock.advance(timings.abandonMs + 1)
-  link.tick(0)
-  expect(aborted.map(err => err.message)).toEqual(['the peer is silent'])
+  await pass(limitMs / 2)
+  expect([aborted.map(err => err.message), counters.abandoned]).toEqual([['the connection has gone silent'], 1])
   await link.close()
 })
 
 it('a link notices a silent peer in the usual time right after this process was stopped', async () => {
   const clock = new ManualClock()
-  const connection = { remoteAddr, newStream: async () => (await streamPair())[0] } as unknown as Connection
+  const connection = { remoteAddr, timeline: { open: 0 }, newStream: async () => (await streamPair())[0] } as unknown as Connection
   const { link } = held(clock, connection)
   await vi.waitFor(() => { expect([link.control.attached, link.log.attached]).toEqual([true, true]) })
   const stoppedMs = 100 * timings.deadMs
@@ -87,7 +97,7 @@ it('a link notices a silent peer in the usual time right after this process was 
 describe('a link with relayed connections', () => {
   const theirLane = (): FramedStream => ({ abort: () => {}, close: async () => {} }) as unknown as FramedStream
 
-  async function linked (direct: boolean, dialAnother?: LinkHost['dialAnother']) {
+  async function linked (direct: boolean, dialAnother?: Dial) {
     const clock = new ManualClock()
     const all: Connection[] = []
     const downs: string[] = []
@@ -108,8 +118,8 @@ describe('a link with relayed connections', () => {
     }
     const first = connect(direct)
     const { link } = held(clock, first, {
-      connections: () => usableConnections(all), onDown: (_, reason) => { downs.push(reason) }, ...dialAnother === undefined ? {} : { dialAnother }
-    })
+      connections: () => usableConnections(all), onDown: (_, reason) => { downs.push(reason) }
+    }, dialAnother)
     const runsOn = async (connection: Connection): Promise<void> => {
       await vi.waitFor(async () => {
         await clock.advance(timings.redialMaxMs)
@@ -147,6 +157,7 @@ describe('a link with relayed connections', () => {
     await using test = await linked(false, async () => second = test.connect(false))
     await test.clock.advance(timings.deadMs + 1)
     test.link.tick(0)
+    await test.clock.advance(1)
     await test.runsOn(second as Connection)
     expect(test.first.status).toBe('aborted')
   })
@@ -188,7 +199,7 @@ describe('a link with relayed connections', () => {
     })
     await test.clock.advance(timings.deadMs + 1)
     test.link.tick(0)
-    await settle()
+    await test.clock.advance(timings.deadMs)
     expect([test.downs.length, test.link.up, test.first.status]).toEqual([1, true, 'open'])
   })
 })

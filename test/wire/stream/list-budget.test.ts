@@ -32,7 +32,7 @@ describe('the lists of a command frame', () => {
   it('are counted, including nested ones', () => {
     fc.assert(fc.property(commandFrame, frame => {
       const { elements, messages } = held({ requests: frame.requests, responses: frame.responses })
-      const bytes = encodeFrame(CommandFrame.codec(), frame)
+      const bytes = encodeFrame(CommandFrame, frame)
       if (elements > 0) expect(passes(bytes, elements - 1)).toBe(false)
       expect(passes(bytes, elements + messages)).toBe(true)
     }), { numRuns: 300 })

@@ -53,7 +53,7 @@ class Shop {
   }
 
   async onModuleDestroy (): Promise<void> {
-    await report('destroyed', await this.cluster.queue('orders').length().catch((error: Error) => error.name))
+    await report('destroyed', await this.cluster.queue('orders').counts().catch((error: Error) => error.name))
   }
 }
 

@@ -48,7 +48,6 @@ export const eventEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'POST',
     path: '/v1/events',
-    aliases: ['/events'],
     tag,
     summary: 'Add an event. The body is the event',
     query: z.strictObject({ log, live: queryFlag.default(false).describe('Only send it to those who listen now, and store nothing') }),
@@ -67,7 +66,6 @@ export const eventEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'GET',
     path: '/v1/events',
-    aliases: ['/events'],
     tag,
     summary: 'Read events in order. With "Accept: text/event-stream", follow new ones, too',
     query: z.strictObject({

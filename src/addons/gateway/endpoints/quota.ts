@@ -31,7 +31,7 @@ export const quotaEndpoints: readonly Endpoint[] = [
       bytes: z.union([z.int().min(0), z.string()]).optional().describe('Size of all keys and values, in bytes or such as "100MiB"'),
       keys: z.int().min(0).optional().describe('Number of keys, with the rows of queues and other recipes')
     }).refine(({ bytes, keys }) => bytes !== undefined || keys !== undefined, 'Name bytes, keys or both. DELETE removes the quota'),
-    answers: { 204: { description: 'The quota is committed' }, 409: { description: 'A member is too old for quotas' } },
+    answers: { 204: { description: 'The quota is committed' } },
     handle: async ({ client, body, signal }) => {
       await client.setQuota(body, { signal })
       return noContent()
@@ -43,7 +43,7 @@ export const quotaEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Remove the quota',
     admin: true,
-    answers: { 204: { description: 'There is no quota any more' }, 409: { description: 'A member is too old for quotas' } },
+    answers: { 204: { description: 'There is no quota any more' } },
     handle: async ({ client, signal }) => {
       await client.setQuota({}, { signal })
       return noContent()

@@ -56,7 +56,6 @@ export const statusEndpoints: readonly Endpoint[] = [
   nodeEndpoint({
     method: 'GET',
     path: '/v1/status',
-    aliases: ['/status'],
     tag,
     summary: 'See how this node and its groups are',
     query: z.strictObject({ ns: z.string().optional().describe('Only this namespace') }),

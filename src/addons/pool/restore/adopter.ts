@@ -220,7 +220,8 @@ export class Adopter {
     if (missing.length > 0 && !missingStayOff) {
       const names = missing.map(peer => records.get(peer)?.value.name ?? peer).join(', ')
       throw new ConflictError(`${this.#namespace(name)} has copies on nodes that are down (${names}), and they could go on as a second ` +
-        'group. Start them, or make sure that they stay off and confirm that with missingStayOff')
+        'group. Start them, or make sure that they stay off and confirm that with missingStayOff ' +
+        '(--missing-stay-off, or "missingStayOff": true)')
     }
     return without(members, missing)
   }

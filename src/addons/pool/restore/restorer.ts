@@ -110,7 +110,7 @@ export class PoolRestorer {
       // A new group may have lost a voter that the directory does not count yet. It has taken no write, so it can be replaced.
       if (before.state === 'restoring') return options.missingStayOff === true
       throw new ConflictError(`${namespace} is not lost: a majority of its copies is up. A node counts as up for some seconds after ` +
-        'its end. If the namespace stays without a leader, recover it with force')
+        'its end. If the namespace stays without a leader, recover it with force (--force, or "force": true)')
     })
     if (begun === undefined) return await this.#awaitEarlier(adopter, name, options)
     await this.#finish(adopter, begun, 0, options)
@@ -181,7 +181,7 @@ export class PoolRestorer {
       if (isDone(before, wish)) return false
       if (wish.replace) return true
       throw new ConflictError(`${namespace} exists already, and was not changed. ` +
-        'To set its data aside and go back to the backup, restore it with replace')
+        'To set its data aside and go back to the backup, restore it with replace (--replace)')
     }, wish.origin.namespace === namespace ? [wish.origin.clusterId] : [])
   }
 

@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { asError, ClosedError, isError, NamespaceDeletedError } from '../../../errors.js'
 import { Backoff } from '../../../base/async/backoff.js'
-import { defer } from '../../../base/async/deferred.js'
 import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import type { Client, PoolWorkFunction } from '../../../api/api.js'
 import type { Timer } from '../../../base/async/clock.js'
@@ -23,8 +22,8 @@ export class Run {
   /** Resolves when the function has returned or is abandoned, and its handle is closed. Never rejects. */
   readonly ended: Promise<void>
   readonly #stopping = new AbortController()
-  readonly #stopped = defer()
-  readonly #overdue = defer()
+  readonly #stopped = Promise.withResolvers<void>()
+  readonly #overdue = Promise.withResolvers<void>()
   #graceTimer: Timer | undefined
   #handle: Client | undefined
 

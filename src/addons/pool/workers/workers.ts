@@ -19,7 +19,8 @@ const GRACE_MS = 10_000
 export type WorkersInit = Pick<WorkerSessionInit, 'ports' | 'directory' | 'handles'>
 
 export const poolStoppedError = (pool: string): Error => new ClosedError(`The pool ${pool} is closed, because ${NODE_HAS_STOPPED}`)
-export const poolClosedError = (pool: string): Error => new ClosedError(`The pool ${pool} is closed on this node: call node.pool() again`)
+export const poolClosedError = (pool: string): Error =>
+  new ClosedError(`The pool ${pool} is closed on this node: open it again, or use another node`)
 
 /** The workers of a pool on this node, by the names of their work. */
 export class Workers {

@@ -1,6 +1,6 @@
-import { decodeKvCommand, encodeKvCommand, KvCommandError } from '../../../machine/index.js'
+import { decodeKvCommand, encodeKvCommand, KvCommandError } from '../../../kv/index.js'
 import { convertValue } from './config-values.js'
-import type { KvCommand, TxnOp } from '../../../machine/index.js'
+import type { KvCommand, TxnOp } from '../../../kv/index.js'
 
 /** Tags of the commands of format 1: those of keys, leases and sessions, and those of queues. */
 const isKnownTag = (tag: number): boolean => (tag >= 1 && tag <= 9) || (tag >= 16 && tag <= 24)

@@ -6,7 +6,6 @@ import { decodeEpochs } from '../../../storage/at-rest/epochs.js'
 import { KeyLayout, openGroupStorage } from '../../../storage/index.js'
 import { convertCommand, isOldCommand } from './commands.js'
 import { kvItems, readKvMeta } from './kv.js'
-import { withoutWrites } from '../../../offline/format-1/read-only.js'
 import type { MachineKind, Predecessor } from '../migration/types.js'
 import type { KeyRing } from '../../../crypto/index.js'
 import type { Entry } from '../../../raft/types.js'
@@ -105,5 +104,27 @@ async function * converted (log: AsyncIterable<Entry[]>): AsyncGenerator<Entry[]
       const { index, term, time, kind, data } = entry
       return kind === 'command' ? { index, term, time, kind, data: convertCommand(data) } : entry
     })
+  }
+}
+
+/**
+ * Returns a view of a store that discards all writes. Opening a group's storage tidies it, and encrypts records again in a form that the
+ * old version cannot read. Neither is needed to read the group.
+ */
+function withoutWrites (store: OrderedStore): OrderedStore {
+  const discard = async (): Promise<void> => {}
+  return {
+    batch: discard,
+    largeBatch: discard,
+    rewrite: discard,
+    compact: discard,
+    close: discard,
+    get: store.get.bind(store),
+    getNow: store.getNow.bind(store),
+    range: store.range.bind(store),
+    preload: store.preload.bind(store),
+    snapshot: store.snapshot.bind(store),
+    onFailure: store.onFailure.bind(store),
+    get failure () { return store.failure }
   }
 }

@@ -1,6 +1,6 @@
 import { COMMAND_SET } from '../../../base/command-set.js'
 import { hex } from '../../../base/bytes.js'
-import { encodeKvCommand, KvMachine, MAX_REVOKED_LEASES } from '../../../machine/index.js'
+import { encodeKvCommand, KvMachine, MAX_REVOKED_LEASES } from '../../../kv/index.js'
 import { encodeKvSnapshot } from '../../../kv/store/kv-snapshot.js'
 import { openGroupStorage } from '../../../storage/index.js'
 import { configurationEntry, firstConfiguration, newIdentity, POSITIONS, raiseEntry, TERMS } from '../../restore/restored-group.js'

@@ -9,6 +9,7 @@ import { isSame, leavesOf, partAt } from './schema-values.js'
 import { StoredForm } from './stored-form.js'
 import { ValueEdit } from './value-edit.js'
 import { ValueOrigins } from './value-origins.js'
+import { listFirst } from '../../../base/list-first.js'
 import type { Refuse } from './value-origins.js'
 import type { Path } from './schema-values.js'
 import type { Output, Trials } from './stored-form.js'
@@ -45,7 +46,7 @@ export class JsonCodec<T> {
   encode (input: unknown, what: string, key?: Uint8Array): Encoded<T> | Promise<Encoded<T>> {
     return namingKey(key, () => {
       if (this.#schema !== undefined) return this.#encodeInput(input, what)
-      const text = formatJson(input, what, 'exact')
+      const text = formatJson(input, what)
       return { text, value: JSON.parse(text) as T }
     }) as Encoded<T> | Promise<Encoded<T>>
   }
@@ -62,7 +63,7 @@ export class JsonCodec<T> {
       throw new InvalidValueError(`${whatNew} cannot be stored at ${showPath(path)}, because ${problem}: nothing was written; ${advice}`)
     }
     return await namingKey(key, async () => {
-      const stored = parseJson(bytes, what, 'exact')
+      const stored = parseJson(bytes, what)
       const form = await this.#formOf(JSON.stringify(stored), what)
       const dropped = await this.#run(form.settle())
       const originsFor = (output: unknown): ValueOrigins => new ValueOrigins(stored, dropped, form.input, output, refuse)
@@ -107,7 +108,7 @@ export class JsonCodec<T> {
   }
 
   async decode (bytes: Uint8Array, what: string, key?: Uint8Array): Promise<T> {
-    return (await namingKey(key, () => this.#check(parseJson(bytes, what, 'exact'), what))).value
+    return (await namingKey(key, () => this.#check(parseJson(bytes, what), what))).value
   }
 
   /** Returns a copy of `fields` in which the field `name` is parsed. If that fails, the copy has an `error`, and the field throws it. */
@@ -232,7 +233,7 @@ function showIssues (issues: readonly SchemaIssue[]): string {
     const names = Array.from(path, segment => String(typeof segment === 'object' ? segment.key : segment))
     return names.length === 0 ? message : `${names.join('.')}: ${message}`
   })
-  return [...shown, ...(issues.length > shown.length ? [`and ${issues.length - shown.length} more`] : [])].join('; ')
+  return listFirst(shown, MAX_ISSUES_SHOWN, '; ', issues.length)
 }
 
 /** Checks a callback that a view wraps in one of its own. `what` begins the message of the error. */

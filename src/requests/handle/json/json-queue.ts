@@ -38,7 +38,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     await codec.decodeField({ sequence, id, value, attempts }, 'value', itemName(sequence))
 
   const parseResult = (result: Uint8Array | undefined, item: ItemName): AsJson<Result> =>
-    (result && parseJson(result, `The result of item ${describeItem(item)} of queue ${name}`, 'exact')) as AsJson<Result>
+    (result && parseJson(result, `The result of item ${describeItem(item)} of queue ${name}`)) as AsJson<Result>
 
   const toStatus = async ({ result, ...fields }: QueueItemStatus): Promise<JsonQueueItemStatus<T, Result>> => {
     const status = await codec.decodeField(fields, 'value', itemName(fields.sequence))
@@ -89,7 +89,6 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
       return status === undefined ? undefined : await toStatus(status)
     },
     result: async (item, options) => parseResult(await queue.result(item, options), item),
-    length: queue.length.bind(queue),
     counts: queue.counts.bind(queue),
     limits: queue.limits.bind(queue),
     setLimits: queue.setLimits.bind(queue),

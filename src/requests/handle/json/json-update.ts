@@ -8,7 +8,7 @@ import { showKey } from '../../../api/validate.js'
 import { checkFunction } from './json-codec.js'
 import { UpdateTurn } from './update-turn.js'
 import { checkLease } from '../kv-operations.js'
-import { NewerCommand } from '../../../recipes/shared/newer-command.js'
+import { RecentRefusals } from '../../../recipes/shared/newer-command.js'
 import type { Encoded, JsonCodec } from './json-codec.js'
 import type { JsonUpdateOptions } from '../../../recipes/json-types.js'
 import type { ReadOptions, Row, SetOptions, TxnResult } from '../../../recipes/key-value.js'
@@ -20,7 +20,7 @@ const CONTENTION = { minMs: 8, maxMs: 500 }
 
 type Lifetime = Pick<SetOptions, 'ttl' | 'lease'> & { keepTtl?: true }
 
-const keptExpiry = new NewerCommand()
+const keepTtlRefusals = new RecentRefusals()
 
 /**
  * Changes a value by compare-and-set; see `JsonKeyValue.update`.
@@ -76,12 +76,12 @@ async function keepLifetime (
   context: RecipeContext, { key, lease }: Row, options: ReadOptions, write: (lifetime: Lifetime) => Promise<TxnResult>
 ): Promise<TxnResult> {
   if (lease !== 0) return await write({ lease })
-  if (!keptExpiry.isRefused(context)) {
+  if (!keepTtlRefusals.has(context)) {
     try {
       return await write({ keepTtl: true })
     } catch (error) {
       if (!(error instanceof MembershipError)) throw error
-      keptExpiry.noteRefusal(context)
+      keepTtlRefusals.add(context)
     }
   }
   const { rows } = await context.kv.scan({ ...options, key, keysOnly: true, ttls: true })

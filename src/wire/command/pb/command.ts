@@ -1,9 +1,10 @@
 // @ts-nocheck
 /* eslint-disable require-yield */
 
-import { decodeMessage, encodeMessage, enumeration, MaxLengthError, message } from 'protons-runtime'
-import type { Codec, DecodeOptions } from 'protons-runtime'
-import type { Uint8ArrayList } from 'uint8arraylist'
+import { FrameReader, mapEnum } from '../../stream/reader.js'
+import { encodeFrame } from '../../stream/writer.js'
+import type { FrameWriter } from '../../stream/writer.js'
+import type { DecodeOptions } from 'protons-runtime'
 
 const noBytes = new Uint8Array(0)
 
@@ -16,122 +17,87 @@ export interface CommandFrame {
 }
 
 export namespace CommandFrame {
-  let _codec: Codec<CommandFrame>
-
-  export const codec = (): Codec<CommandFrame> => {
-    if (_codec == null) {
-      _codec = message<CommandFrame>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.requests != null && obj.requests.length > 0) {
-          for (const value of obj.requests) {
-            w.uint32(10)
-            Request.codec().encode(value, w)
-          }
-        }
-
-        if (obj.responses != null && obj.responses.length > 0) {
-          for (const value of obj.responses) {
-            w.uint32(18)
-            Response.codec().encode(value, w)
-          }
-        }
-
-        if (obj.cancels != null && obj.cancels.length > 0) {
-          for (const value of obj.cancels) {
-            w.uint32(24)
-            w.uint64Number(value)
-          }
-        }
-
-        if (obj.hello != null) {
-          w.uint32(34)
-          Hello.codec().encode(obj.hello, w)
-        }
-
-        if (obj.sealed != null) {
-          w.uint32(42)
-          Sealed.codec().encode(obj.sealed, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          requests: [],
-          responses: [],
-          cancels: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.requests != null && obj.requests.length === opts.limits.requests) {
-                throw new MaxLengthError('Decode error - repeated field "requests" had too many elements')
-              }
-
-              obj.requests.push(Request.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.requests$
-              }))
-              break
-            }
-            case 2: {
-              if (opts.limits?.responses != null && obj.responses.length === opts.limits.responses) {
-                throw new MaxLengthError('Decode error - repeated field "responses" had too many elements')
-              }
-
-              obj.responses.push(Response.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.responses$
-              }))
-              break
-            }
-            case 3: {
-              if (opts.limits?.cancels != null && obj.cancels.length === opts.limits.cancels) {
-                throw new MaxLengthError('Decode error - repeated field "cancels" had too many elements')
-              }
-
-              obj.cancels.push(reader.uint64Number())
-              break
-            }
-            case 4: {
-              obj.hello = Hello.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.hello
-              })
-              break
-            }
-            case 5: {
-              obj.sealed = Sealed.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.sealed
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<CommandFrame>, w: FrameWriter): void {
+    if (obj.requests != null && obj.requests.length > 0) {
+      for (const value of obj.requests) {
+        w.message(10, Request, value)
+      }
     }
 
-    return _codec
+    if (obj.responses != null && obj.responses.length > 0) {
+      for (const value of obj.responses) {
+        w.message(18, Response, value)
+      }
+    }
+
+    if (obj.cancels != null && obj.cancels.length > 0) {
+      for (const value of obj.cancels) {
+        w.varint(24, value)
+      }
+    }
+
+    if (obj.hello != null) {
+      w.message(34, Hello, obj.hello)
+    }
+
+    if (obj.sealed != null) {
+      w.message(42, Sealed, obj.sealed)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CommandFrame>['limits']): CommandFrame {
+    const obj: any = {
+      requests: [],
+      responses: [],
+      cancels: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.requests != null && obj.requests.length === limits.requests) {
+            throw new RangeError('Decode error - repeated field "requests" had too many elements')
+          }
+
+          obj.requests.push(Request.read(reader, reader.enter(), limits?.requests$))
+          break
+        }
+        case 2: {
+          if (limits?.responses != null && obj.responses.length === limits.responses) {
+            throw new RangeError('Decode error - repeated field "responses" had too many elements')
+          }
+
+          obj.responses.push(Response.read(reader, reader.enter(), limits?.responses$))
+          break
+        }
+        case 3: {
+          if (limits?.cancels != null && obj.cancels.length === limits.cancels) {
+            throw new RangeError('Decode error - repeated field "cancels" had too many elements')
+          }
+
+          obj.cancels.push((reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 4: {
+          obj.hello = Hello.read(reader, reader.enter(), limits?.hello)
+          break
+        }
+        case 5: {
+          obj.sealed = Sealed.read(reader, reader.enter(), limits?.sealed)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<CommandFrame>): Uint8Array {
-    return encodeMessage(obj, CommandFrame.codec())
+    return encodeFrame(CommandFrame, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CommandFrame>): CommandFrame {
-    return decodeMessage(buf, CommandFrame.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<CommandFrame>): CommandFrame {
+    return CommandFrame.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -142,77 +108,52 @@ export interface Hello {
 }
 
 export namespace Hello {
-  let _codec: Codec<Hello>
-
-  export const codec = (): Codec<Hello> => {
-    if (_codec == null) {
-      _codec = message<Hello>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.major != null && obj.major !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.major)
-        }
-
-        if ((obj.minor != null && obj.minor !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.minor)
-        }
-
-        if (obj.salt != null) {
-          w.uint32(26)
-          w.bytes(obj.salt)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          major: 0,
-          minor: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.major = reader.uint32()
-              break
-            }
-            case 2: {
-              obj.minor = reader.uint32()
-              break
-            }
-            case 3: {
-              obj.salt = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Hello>, w: FrameWriter): void {
+    if ((obj.major != null && obj.major !== 0)) {
+      w.varint(8, obj.major >>> 0)
     }
 
-    return _codec
+    if ((obj.minor != null && obj.minor !== 0)) {
+      w.varint(16, obj.minor >>> 0)
+    }
+
+    if (obj.salt != null) {
+      w.bytes(26, obj.salt)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Hello>['limits']): Hello {
+    const obj: any = {
+      major: 0,
+      minor: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.major = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.minor = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          obj.salt = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Hello>): Uint8Array {
-    return encodeMessage(obj, Hello.codec())
+    return encodeFrame(Hello, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Hello>): Hello {
-    return decodeMessage(buf, Hello.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Hello>): Hello {
+    return Hello.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -222,84 +163,56 @@ export interface Sealed {
 }
 
 export namespace Sealed {
-  let _codec: Codec<Sealed>
-
-  export const codec = (): Codec<Sealed> => {
-    if (_codec == null) {
-      _codec = message<Sealed>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.boxes != null && obj.boxes.length > 0) {
-          for (const value of obj.boxes) {
-            w.uint32(10)
-            SealedCommands.codec().encode(value, w)
-          }
-        }
-
-        if (obj.refusals != null && obj.refusals.length > 0) {
-          for (const value of obj.refusals) {
-            w.uint32(18)
-            BoxRefusal.codec().encode(value, w)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          boxes: [],
-          refusals: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.boxes != null && obj.boxes.length === opts.limits.boxes) {
-                throw new MaxLengthError('Decode error - repeated field "boxes" had too many elements')
-              }
-
-              obj.boxes.push(SealedCommands.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.boxes$
-              }))
-              break
-            }
-            case 2: {
-              if (opts.limits?.refusals != null && obj.refusals.length === opts.limits.refusals) {
-                throw new MaxLengthError('Decode error - repeated field "refusals" had too many elements')
-              }
-
-              obj.refusals.push(BoxRefusal.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.refusals$
-              }))
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Sealed>, w: FrameWriter): void {
+    if (obj.boxes != null && obj.boxes.length > 0) {
+      for (const value of obj.boxes) {
+        w.message(10, SealedCommands, value)
+      }
     }
 
-    return _codec
+    if (obj.refusals != null && obj.refusals.length > 0) {
+      for (const value of obj.refusals) {
+        w.message(18, BoxRefusal, value)
+      }
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Sealed>['limits']): Sealed {
+    const obj: any = {
+      boxes: [],
+      refusals: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.boxes != null && obj.boxes.length === limits.boxes) {
+            throw new RangeError('Decode error - repeated field "boxes" had too many elements')
+          }
+
+          obj.boxes.push(SealedCommands.read(reader, reader.enter(), limits?.boxes$))
+          break
+        }
+        case 2: {
+          if (limits?.refusals != null && obj.refusals.length === limits.refusals) {
+            throw new RangeError('Decode error - repeated field "refusals" had too many elements')
+          }
+
+          obj.refusals.push(BoxRefusal.read(reader, reader.enter(), limits?.refusals$))
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Sealed>): Uint8Array {
-    return encodeMessage(obj, Sealed.codec())
+    return encodeFrame(Sealed, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Sealed>): Sealed {
-    return decodeMessage(buf, Sealed.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Sealed>): Sealed {
+    return Sealed.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -311,88 +224,62 @@ export interface SealedCommands {
 }
 
 export namespace SealedCommands {
-  let _codec: Codec<SealedCommands>
-
-  export const codec = (): Codec<SealedCommands> => {
-    if (_codec == null) {
-      _codec = message<SealedCommands>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.namespace != null && obj.namespace !== '')) {
-          w.uint32(10)
-          w.string(obj.namespace)
-        }
-
-        if ((obj.keyId != null && obj.keyId.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.keyId)
-        }
-
-        if ((obj.sequence != null && obj.sequence !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.sequence)
-        }
-
-        if ((obj.sealed != null && obj.sealed.byteLength > 0)) {
-          w.uint32(34)
-          w.bytes(obj.sealed)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          namespace: '',
-          keyId: noBytes,
-          sequence: 0,
-          sealed: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.namespace = reader.string()
-              break
-            }
-            case 2: {
-              obj.keyId = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.sequence = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.sealed = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<SealedCommands>, w: FrameWriter): void {
+    if ((obj.namespace != null && obj.namespace !== '')) {
+      w.string(10, obj.namespace)
     }
 
-    return _codec
+    if ((obj.keyId != null && obj.keyId.byteLength > 0)) {
+      w.bytes(18, obj.keyId)
+    }
+
+    if ((obj.sequence != null && obj.sequence !== 0)) {
+      w.varint(24, obj.sequence)
+    }
+
+    if ((obj.sealed != null && obj.sealed.byteLength > 0)) {
+      w.bytes(34, obj.sealed)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SealedCommands>['limits']): SealedCommands {
+    const obj: any = {
+      namespace: '',
+      keyId: noBytes,
+      sequence: 0,
+      sealed: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.namespace = reader.string()
+          break
+        }
+        case 2: {
+          obj.keyId = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.sequence = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.sealed = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<SealedCommands>): Uint8Array {
-    return encodeMessage(obj, SealedCommands.codec())
+    return encodeFrame(SealedCommands, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<SealedCommands>): SealedCommands {
-    return decodeMessage(buf, SealedCommands.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<SealedCommands>): SealedCommands {
+    return SealedCommands.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -404,89 +291,61 @@ export interface BoxRefusal {
 }
 
 export namespace BoxRefusal {
-  let _codec: Codec<BoxRefusal>
-
-  export const codec = (): Codec<BoxRefusal> => {
-    if (_codec == null) {
-      _codec = message<BoxRefusal>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.namespace != null && obj.namespace !== '')) {
-          w.uint32(10)
-          w.string(obj.namespace)
-        }
-
-        if ((obj.keyId != null && obj.keyId.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.keyId)
-        }
-
-        if ((obj.sequence != null && obj.sequence !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.sequence)
-        }
-
-        if (obj.failure != null) {
-          w.uint32(34)
-          Failure.codec().encode(obj.failure, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          namespace: '',
-          keyId: noBytes,
-          sequence: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.namespace = reader.string()
-              break
-            }
-            case 2: {
-              obj.keyId = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.sequence = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.failure = Failure.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.failure
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<BoxRefusal>, w: FrameWriter): void {
+    if ((obj.namespace != null && obj.namespace !== '')) {
+      w.string(10, obj.namespace)
     }
 
-    return _codec
+    if ((obj.keyId != null && obj.keyId.byteLength > 0)) {
+      w.bytes(18, obj.keyId)
+    }
+
+    if ((obj.sequence != null && obj.sequence !== 0)) {
+      w.varint(24, obj.sequence)
+    }
+
+    if (obj.failure != null) {
+      w.message(34, Failure, obj.failure)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BoxRefusal>['limits']): BoxRefusal {
+    const obj: any = {
+      namespace: '',
+      keyId: noBytes,
+      sequence: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.namespace = reader.string()
+          break
+        }
+        case 2: {
+          obj.keyId = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.sequence = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<BoxRefusal>): Uint8Array {
-    return encodeMessage(obj, BoxRefusal.codec())
+    return encodeFrame(BoxRefusal, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BoxRefusal>): BoxRefusal {
-    return decodeMessage(buf, BoxRefusal.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<BoxRefusal>): BoxRefusal {
+    return BoxRefusal.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -565,809 +424,598 @@ export interface Request {
 }
 
 export namespace Request {
-  let _codec: Codec<Request>
-
-  export const codec = (): Codec<Request> => {
-    if (_codec == null) {
-      _codec = message<Request>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.id != null && obj.id !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.id)
-        }
-
-        if ((obj.namespace != null && obj.namespace !== '')) {
-          w.uint32(18)
-          w.string(obj.namespace)
-        }
-
-        if ((obj.forwarded != null && obj.forwarded !== false)) {
-          w.uint32(24)
-          w.bool(obj.forwarded)
-        }
-
-        if ((obj.timeoutMs != null && obj.timeoutMs !== 0)) {
-          w.uint32(32)
-          w.uint32(obj.timeoutMs)
-        }
-
-        if (obj.origin != null) {
-          w.uint32(42)
-          w.string(obj.origin)
-        }
-
-        if (obj.clusterId != null) {
-          w.uint32(50)
-          w.bytes(obj.clusterId)
-        }
-
-        if (obj.relayed != null) {
-          w.uint32(56)
-          w.bool(obj.relayed)
-        }
-
-        if (obj.movable != null) {
-          w.uint32(72)
-          w.bool(obj.movable)
-        }
-
-        if (obj.propose != null) {
-          w.uint32(82)
-          Propose.codec().encode(obj.propose, w)
-        }
-
-        if (obj.proposeOnce != null) {
-          w.uint32(1362)
-          Propose.codec().encode(obj.proposeOnce, w)
-        }
-
-        if (obj.get != null) {
-          w.uint32(90)
-          Get.codec().encode(obj.get, w)
-        }
-
-        if (obj.scan != null) {
-          w.uint32(98)
-          Scan.codec().encode(obj.scan, w)
-        }
-
-        if (obj.barrier != null) {
-          w.uint32(106)
-          Barrier.codec().encode(obj.barrier, w)
-        }
-
-        if (obj.members != null) {
-          w.uint32(114)
-          Members.codec().encode(obj.members, w)
-        }
-
-        if (obj.stats != null) {
-          w.uint32(122)
-          Stats.codec().encode(obj.stats, w)
-        }
-
-        if (obj.changeMembers != null) {
-          w.uint32(130)
-          ChangeMembers.codec().encode(obj.changeMembers, w)
-        }
-
-        if (obj.transfer != null) {
-          w.uint32(138)
-          Transfer.codec().encode(obj.transfer, w)
-        }
-
-        if (obj.join != null) {
-          w.uint32(146)
-          Join.codec().encode(obj.join, w)
-        }
-
-        if (obj.exchangePeers != null) {
-          w.uint32(154)
-          ExchangePeers.codec().encode(obj.exchangePeers, w)
-        }
-
-        if (obj.formation != null) {
-          w.uint32(162)
-          Formation.codec().encode(obj.formation, w)
-        }
-
-        if (obj.removed != null) {
-          w.uint32(170)
-          Removed.codec().encode(obj.removed, w)
-        }
-
-        if (obj.changePolicy != null) {
-          w.uint32(178)
-          ChangePolicy.codec().encode(obj.changePolicy, w)
-        }
-
-        if (obj.readPolicy != null) {
-          w.uint32(186)
-          ReadPolicy.codec().encode(obj.readPolicy, w)
-        }
-
-        if (obj.changes != null) {
-          w.uint32(194)
-          Changes.codec().encode(obj.changes, w)
-        }
-
-        if (obj.keepAlive != null) {
-          w.uint32(202)
-          KeepAlive.codec().encode(obj.keepAlive, w)
-        }
-
-        if (obj.leaseStatus != null) {
-          w.uint32(210)
-          LeaseStatus.codec().encode(obj.leaseStatus, w)
-        }
-
-        if (obj.listLeases != null) {
-          w.uint32(218)
-          ListLeases.codec().encode(obj.listLeases, w)
-        }
-
-        if (obj.publish != null) {
-          w.uint32(226)
-          Publish.codec().encode(obj.publish, w)
-        }
-
-        if (obj.listen != null) {
-          w.uint32(234)
-          Listen.codec().encode(obj.listen, w)
-        }
-
-        if (obj.ready != null) {
-          w.uint32(242)
-          Ready.codec().encode(obj.ready, w)
-        }
-
-        if (obj.leave != null) {
-          w.uint32(250)
-          Leave.codec().encode(obj.leave, w)
-        }
-
-        if (obj.groupHealth != null) {
-          w.uint32(258)
-          GroupHealth.codec().encode(obj.groupHealth, w)
-        }
-
-        if (obj.operatorToken != null) {
-          w.uint32(266)
-          w.string(obj.operatorToken)
-        }
-
-        if (obj.accessToken != null) {
-          w.uint32(66)
-          w.string(obj.accessToken)
-        }
-
-        if (obj.forPool != null) {
-          w.uint32(1040)
-          w.bool(obj.forPool)
-        }
-
-        if (obj.passTo != null) {
-          w.uint32(1050)
-          w.string(obj.passTo)
-        }
-
-        if (obj.meet != null) {
-          w.uint32(282)
-          Meet.codec().encode(obj.meet, w)
-        }
-
-        if (obj.readGroupFacts != null) {
-          w.uint32(306)
-          ReadGroupFacts.codec().encode(obj.readGroupFacts, w)
-        }
-
-        if (obj.leaderLoad != null) {
-          w.uint32(314)
-          LeaderLoad.codec().encode(obj.leaderLoad, w)
-        }
-
-        if (obj.getMany != null) {
-          w.uint32(322)
-          GetMany.codec().encode(obj.getMany, w)
-        }
-
-        if (obj.readSnapshot != null) {
-          w.uint32(362)
-          ReadSnapshot.codec().encode(obj.readSnapshot, w)
-        }
-
-        if (obj.knownCommands != null) {
-          w.uint32(370)
-          KnownCommands.codec().encode(obj.knownCommands, w)
-        }
-
-        if (obj.readMachineVersion != null) {
-          w.uint32(1522)
-          ReadMachineVersion.codec().encode(obj.readMachineVersion, w)
-        }
-
-        if (obj.raiseMachineVersion != null) {
-          w.uint32(1530)
-          MachineVersion.codec().encode(obj.raiseMachineVersion, w)
-        }
-
-        if (obj.readDigest != null) {
-          w.uint32(378)
-          ReadDigest.codec().encode(obj.readDigest, w)
-        }
-
-        if (obj.verify != null) {
-          w.uint32(386)
-          Verify.codec().encode(obj.verify, w)
-        }
-
-        if (obj.destroy != null) {
-          w.uint32(482)
-          Destroy.codec().encode(obj.destroy, w)
-        }
-
-        if (obj.deleted != null) {
-          w.uint32(490)
-          Deleted.codec().encode(obj.deleted, w)
-        }
-
-        if (obj.readDeletion != null) {
-          w.uint32(498)
-          ReadDeletion.codec().encode(obj.readDeletion, w)
-        }
-
-        if (obj.readQuota != null) {
-          w.uint32(394)
-          ReadQuota.codec().encode(obj.readQuota, w)
-        }
-
-        if (obj.diskReport != null) {
-          w.uint32(442)
-          DiskReport.codec().encode(obj.diskReport, w)
-        }
-
-        if (obj.compact != null) {
-          w.uint32(450)
-          Compact.codec().encode(obj.compact, w)
-        }
-
-        if (obj.poolQuestion != null) {
-          w.uint32(882)
-          PoolQuestion.codec().encode(obj.poolQuestion, w)
-        }
-
-        if (obj.safeToStop != null) {
-          w.uint32(890)
-          SafeToStop.codec().encode(obj.safeToStop, w)
-        }
-
-        if (obj.stopping != null) {
-          w.uint32(562)
-          Stopping.codec().encode(obj.stopping, w)
-        }
-
-        if (obj.memberClocks != null) {
-          w.uint32(458)
-          MemberClocks.codec().encode(obj.memberClocks, w)
-        }
-
-        if (obj.healthReport != null) {
-          w.uint32(602)
-          HealthReport.codec().encode(obj.healthReport, w)
-        }
-
-        if (obj.introduce != null) {
-          w.uint32(722)
-          Introduce.codec().encode(obj.introduce, w)
-        }
-
-        if (obj.dialBack != null) {
-          w.uint32(730)
-          DialBack.codec().encode(obj.dialBack, w)
-        }
-
-        if (obj.backupReport != null) {
-          w.uint32(1002)
-          BackupReport.codec().encode(obj.backupReport, w)
-        }
-
-        if (obj.backupPiece != null) {
-          w.uint32(922)
-          BackupPiece.codec().encode(obj.backupPiece, w)
-        }
-
-        if (obj.readKnownGroup != null) {
-          w.uint32(802)
-          ReadKnownGroup.codec().encode(obj.readKnownGroup, w)
-        }
-
-        if (obj.waitForItems != null) {
-          w.uint32(1122)
-          WaitForItems.codec().encode(obj.waitForItems, w)
-        }
-
-        if (obj.readUnattended != null) {
-          w.uint32(1130)
-          ReadUnattended.codec().encode(obj.readUnattended, w)
-        }
-
-        if (obj.listBacklogs != null) {
-          w.uint32(1138)
-          ListBacklogs.codec().encode(obj.listBacklogs, w)
-        }
-
-        if (obj.countTickets != null) {
-          w.uint32(1146)
-          CountTickets.codec().encode(obj.countTickets, w)
-        }
-
-        if (obj.updateWaits != null) {
-          w.uint32(1202)
-          UpdateWaits.codec().encode(obj.updateWaits, w)
-        }
-
-        if (obj.pollWaits != null) {
-          w.uint32(1210)
-          PollWaits.codec().encode(obj.pollWaits, w)
-        }
-
-        if (obj.findHosts != null) {
-          w.uint32(1282)
-          FindHosts.codec().encode(obj.findHosts, w)
-        }
-
-        if (obj.stopHosting != null) {
-          w.uint32(1290)
-          StopHosting.codec().encode(obj.stopHosting, w)
-        }
-
-        if (obj.machineQuery != null) {
-          w.uint32(1442)
-          MachineQuery.codec().encode(obj.machineQuery, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          id: 0,
-          namespace: '',
-          forwarded: false,
-          timeoutMs: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.namespace = reader.string()
-              break
-            }
-            case 3: {
-              obj.forwarded = reader.bool()
-              break
-            }
-            case 4: {
-              obj.timeoutMs = reader.uint32()
-              break
-            }
-            case 5: {
-              obj.origin = reader.string()
-              break
-            }
-            case 6: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 7: {
-              obj.relayed = reader.bool()
-              break
-            }
-            case 9: {
-              obj.movable = reader.bool()
-              break
-            }
-            case 10: {
-              obj.propose = Propose.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.propose
-              })
-              break
-            }
-            case 170: {
-              obj.proposeOnce = Propose.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.proposeOnce
-              })
-              break
-            }
-            case 11: {
-              obj.get = Get.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.get
-              })
-              break
-            }
-            case 12: {
-              obj.scan = Scan.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.scan
-              })
-              break
-            }
-            case 13: {
-              obj.barrier = Barrier.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.barrier
-              })
-              break
-            }
-            case 14: {
-              obj.members = Members.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.members
-              })
-              break
-            }
-            case 15: {
-              obj.stats = Stats.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.stats
-              })
-              break
-            }
-            case 16: {
-              obj.changeMembers = ChangeMembers.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changeMembers
-              })
-              break
-            }
-            case 17: {
-              obj.transfer = Transfer.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.transfer
-              })
-              break
-            }
-            case 18: {
-              obj.join = Join.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.join
-              })
-              break
-            }
-            case 19: {
-              obj.exchangePeers = ExchangePeers.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.exchangePeers
-              })
-              break
-            }
-            case 20: {
-              obj.formation = Formation.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.formation
-              })
-              break
-            }
-            case 21: {
-              obj.removed = Removed.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.removed
-              })
-              break
-            }
-            case 22: {
-              obj.changePolicy = ChangePolicy.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changePolicy
-              })
-              break
-            }
-            case 23: {
-              obj.readPolicy = ReadPolicy.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readPolicy
-              })
-              break
-            }
-            case 24: {
-              obj.changes = Changes.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changes
-              })
-              break
-            }
-            case 25: {
-              obj.keepAlive = KeepAlive.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.keepAlive
-              })
-              break
-            }
-            case 26: {
-              obj.leaseStatus = LeaseStatus.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leaseStatus
-              })
-              break
-            }
-            case 27: {
-              obj.listLeases = ListLeases.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.listLeases
-              })
-              break
-            }
-            case 28: {
-              obj.publish = Publish.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.publish
-              })
-              break
-            }
-            case 29: {
-              obj.listen = Listen.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.listen
-              })
-              break
-            }
-            case 30: {
-              obj.ready = Ready.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.ready
-              })
-              break
-            }
-            case 31: {
-              obj.leave = Leave.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leave
-              })
-              break
-            }
-            case 32: {
-              obj.groupHealth = GroupHealth.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.groupHealth
-              })
-              break
-            }
-            case 33: {
-              obj.operatorToken = reader.string()
-              break
-            }
-            case 8: {
-              obj.accessToken = reader.string()
-              break
-            }
-            case 130: {
-              obj.forPool = reader.bool()
-              break
-            }
-            case 131: {
-              obj.passTo = reader.string()
-              break
-            }
-            case 35: {
-              obj.meet = Meet.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.meet
-              })
-              break
-            }
-            case 38: {
-              obj.readGroupFacts = ReadGroupFacts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readGroupFacts
-              })
-              break
-            }
-            case 39: {
-              obj.leaderLoad = LeaderLoad.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leaderLoad
-              })
-              break
-            }
-            case 40: {
-              obj.getMany = GetMany.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.getMany
-              })
-              break
-            }
-            case 45: {
-              obj.readSnapshot = ReadSnapshot.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readSnapshot
-              })
-              break
-            }
-            case 46: {
-              obj.knownCommands = KnownCommands.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.knownCommands
-              })
-              break
-            }
-            case 190: {
-              obj.readMachineVersion = ReadMachineVersion.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readMachineVersion
-              })
-              break
-            }
-            case 191: {
-              obj.raiseMachineVersion = MachineVersion.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.raiseMachineVersion
-              })
-              break
-            }
-            case 47: {
-              obj.readDigest = ReadDigest.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readDigest
-              })
-              break
-            }
-            case 48: {
-              obj.verify = Verify.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.verify
-              })
-              break
-            }
-            case 60: {
-              obj.destroy = Destroy.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.destroy
-              })
-              break
-            }
-            case 61: {
-              obj.deleted = Deleted.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.deleted
-              })
-              break
-            }
-            case 62: {
-              obj.readDeletion = ReadDeletion.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readDeletion
-              })
-              break
-            }
-            case 49: {
-              obj.readQuota = ReadQuota.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readQuota
-              })
-              break
-            }
-            case 55: {
-              obj.diskReport = DiskReport.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.diskReport
-              })
-              break
-            }
-            case 56: {
-              obj.compact = Compact.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.compact
-              })
-              break
-            }
-            case 110: {
-              obj.poolQuestion = PoolQuestion.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.poolQuestion
-              })
-              break
-            }
-            case 111: {
-              obj.safeToStop = SafeToStop.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.safeToStop
-              })
-              break
-            }
-            case 70: {
-              obj.stopping = Stopping.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.stopping
-              })
-              break
-            }
-            case 57: {
-              obj.memberClocks = MemberClocks.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.memberClocks
-              })
-              break
-            }
-            case 75: {
-              obj.healthReport = HealthReport.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.healthReport
-              })
-              break
-            }
-            case 90: {
-              obj.introduce = Introduce.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.introduce
-              })
-              break
-            }
-            case 91: {
-              obj.dialBack = DialBack.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.dialBack
-              })
-              break
-            }
-            case 125: {
-              obj.backupReport = BackupReport.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.backupReport
-              })
-              break
-            }
-            case 115: {
-              obj.backupPiece = BackupPiece.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.backupPiece
-              })
-              break
-            }
-            case 100: {
-              obj.readKnownGroup = ReadKnownGroup.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readKnownGroup
-              })
-              break
-            }
-            case 140: {
-              obj.waitForItems = WaitForItems.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.waitForItems
-              })
-              break
-            }
-            case 141: {
-              obj.readUnattended = ReadUnattended.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readUnattended
-              })
-              break
-            }
-            case 142: {
-              obj.listBacklogs = ListBacklogs.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.listBacklogs
-              })
-              break
-            }
-            case 143: {
-              obj.countTickets = CountTickets.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.countTickets
-              })
-              break
-            }
-            case 150: {
-              obj.updateWaits = UpdateWaits.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.updateWaits
-              })
-              break
-            }
-            case 151: {
-              obj.pollWaits = PollWaits.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.pollWaits
-              })
-              break
-            }
-            case 160: {
-              obj.findHosts = FindHosts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.findHosts
-              })
-              break
-            }
-            case 161: {
-              obj.stopHosting = StopHosting.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.stopHosting
-              })
-              break
-            }
-            case 180: {
-              obj.machineQuery = MachineQuery.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.machineQuery
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Request>, w: FrameWriter): void {
+    if ((obj.id != null && obj.id !== 0)) {
+      w.varint(8, obj.id)
     }
 
-    return _codec
+    if ((obj.namespace != null && obj.namespace !== '')) {
+      w.string(18, obj.namespace)
+    }
+
+    if ((obj.forwarded != null && obj.forwarded !== false)) {
+      w.varint(24, obj.forwarded ? 1 : 0)
+    }
+
+    if ((obj.timeoutMs != null && obj.timeoutMs !== 0)) {
+      w.varint(32, obj.timeoutMs >>> 0)
+    }
+
+    if (obj.origin != null) {
+      w.string(42, obj.origin)
+    }
+
+    if (obj.clusterId != null) {
+      w.bytes(50, obj.clusterId)
+    }
+
+    if (obj.relayed != null) {
+      w.varint(56, obj.relayed ? 1 : 0)
+    }
+
+    if (obj.movable != null) {
+      w.varint(72, obj.movable ? 1 : 0)
+    }
+
+    if (obj.propose != null) {
+      w.message(82, Propose, obj.propose)
+    }
+
+    if (obj.proposeOnce != null) {
+      w.message(1362, Propose, obj.proposeOnce)
+    }
+
+    if (obj.get != null) {
+      w.message(90, Get, obj.get)
+    }
+
+    if (obj.scan != null) {
+      w.message(98, Scan, obj.scan)
+    }
+
+    if (obj.barrier != null) {
+      w.message(106, Barrier, obj.barrier)
+    }
+
+    if (obj.members != null) {
+      w.message(114, Members, obj.members)
+    }
+
+    if (obj.stats != null) {
+      w.message(122, Stats, obj.stats)
+    }
+
+    if (obj.changeMembers != null) {
+      w.message(130, ChangeMembers, obj.changeMembers)
+    }
+
+    if (obj.transfer != null) {
+      w.message(138, Transfer, obj.transfer)
+    }
+
+    if (obj.join != null) {
+      w.message(146, Join, obj.join)
+    }
+
+    if (obj.exchangePeers != null) {
+      w.message(154, ExchangePeers, obj.exchangePeers)
+    }
+
+    if (obj.formation != null) {
+      w.message(162, Formation, obj.formation)
+    }
+
+    if (obj.removed != null) {
+      w.message(170, Removed, obj.removed)
+    }
+
+    if (obj.changePolicy != null) {
+      w.message(178, ChangePolicy, obj.changePolicy)
+    }
+
+    if (obj.readPolicy != null) {
+      w.message(186, ReadPolicy, obj.readPolicy)
+    }
+
+    if (obj.changes != null) {
+      w.message(194, Changes, obj.changes)
+    }
+
+    if (obj.keepAlive != null) {
+      w.message(202, KeepAlive, obj.keepAlive)
+    }
+
+    if (obj.leaseStatus != null) {
+      w.message(210, LeaseStatus, obj.leaseStatus)
+    }
+
+    if (obj.listLeases != null) {
+      w.message(218, ListLeases, obj.listLeases)
+    }
+
+    if (obj.publish != null) {
+      w.message(226, Publish, obj.publish)
+    }
+
+    if (obj.listen != null) {
+      w.message(234, Listen, obj.listen)
+    }
+
+    if (obj.ready != null) {
+      w.message(242, Ready, obj.ready)
+    }
+
+    if (obj.leave != null) {
+      w.message(250, Leave, obj.leave)
+    }
+
+    if (obj.groupHealth != null) {
+      w.message(258, GroupHealth, obj.groupHealth)
+    }
+
+    if (obj.operatorToken != null) {
+      w.string(266, obj.operatorToken)
+    }
+
+    if (obj.accessToken != null) {
+      w.string(66, obj.accessToken)
+    }
+
+    if (obj.forPool != null) {
+      w.varint(1040, obj.forPool ? 1 : 0)
+    }
+
+    if (obj.passTo != null) {
+      w.string(1050, obj.passTo)
+    }
+
+    if (obj.meet != null) {
+      w.message(282, Meet, obj.meet)
+    }
+
+    if (obj.readGroupFacts != null) {
+      w.message(306, ReadGroupFacts, obj.readGroupFacts)
+    }
+
+    if (obj.leaderLoad != null) {
+      w.message(314, LeaderLoad, obj.leaderLoad)
+    }
+
+    if (obj.getMany != null) {
+      w.message(322, GetMany, obj.getMany)
+    }
+
+    if (obj.readSnapshot != null) {
+      w.message(362, ReadSnapshot, obj.readSnapshot)
+    }
+
+    if (obj.knownCommands != null) {
+      w.message(370, KnownCommands, obj.knownCommands)
+    }
+
+    if (obj.readMachineVersion != null) {
+      w.message(1522, ReadMachineVersion, obj.readMachineVersion)
+    }
+
+    if (obj.raiseMachineVersion != null) {
+      w.message(1530, MachineVersion, obj.raiseMachineVersion)
+    }
+
+    if (obj.readDigest != null) {
+      w.message(378, ReadDigest, obj.readDigest)
+    }
+
+    if (obj.verify != null) {
+      w.message(386, Verify, obj.verify)
+    }
+
+    if (obj.destroy != null) {
+      w.message(482, Destroy, obj.destroy)
+    }
+
+    if (obj.deleted != null) {
+      w.message(490, Deleted, obj.deleted)
+    }
+
+    if (obj.readDeletion != null) {
+      w.message(498, ReadDeletion, obj.readDeletion)
+    }
+
+    if (obj.readQuota != null) {
+      w.message(394, ReadQuota, obj.readQuota)
+    }
+
+    if (obj.diskReport != null) {
+      w.message(442, DiskReport, obj.diskReport)
+    }
+
+    if (obj.compact != null) {
+      w.message(450, Compact, obj.compact)
+    }
+
+    if (obj.poolQuestion != null) {
+      w.message(882, PoolQuestion, obj.poolQuestion)
+    }
+
+    if (obj.safeToStop != null) {
+      w.message(890, SafeToStop, obj.safeToStop)
+    }
+
+    if (obj.stopping != null) {
+      w.message(562, Stopping, obj.stopping)
+    }
+
+    if (obj.memberClocks != null) {
+      w.message(458, MemberClocks, obj.memberClocks)
+    }
+
+    if (obj.healthReport != null) {
+      w.message(602, HealthReport, obj.healthReport)
+    }
+
+    if (obj.introduce != null) {
+      w.message(722, Introduce, obj.introduce)
+    }
+
+    if (obj.dialBack != null) {
+      w.message(730, DialBack, obj.dialBack)
+    }
+
+    if (obj.backupReport != null) {
+      w.message(1002, BackupReport, obj.backupReport)
+    }
+
+    if (obj.backupPiece != null) {
+      w.message(922, BackupPiece, obj.backupPiece)
+    }
+
+    if (obj.readKnownGroup != null) {
+      w.message(802, ReadKnownGroup, obj.readKnownGroup)
+    }
+
+    if (obj.waitForItems != null) {
+      w.message(1122, WaitForItems, obj.waitForItems)
+    }
+
+    if (obj.readUnattended != null) {
+      w.message(1130, ReadUnattended, obj.readUnattended)
+    }
+
+    if (obj.listBacklogs != null) {
+      w.message(1138, ListBacklogs, obj.listBacklogs)
+    }
+
+    if (obj.countTickets != null) {
+      w.message(1146, CountTickets, obj.countTickets)
+    }
+
+    if (obj.updateWaits != null) {
+      w.message(1202, UpdateWaits, obj.updateWaits)
+    }
+
+    if (obj.pollWaits != null) {
+      w.message(1210, PollWaits, obj.pollWaits)
+    }
+
+    if (obj.findHosts != null) {
+      w.message(1282, FindHosts, obj.findHosts)
+    }
+
+    if (obj.stopHosting != null) {
+      w.message(1290, StopHosting, obj.stopHosting)
+    }
+
+    if (obj.machineQuery != null) {
+      w.message(1442, MachineQuery, obj.machineQuery)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Request>['limits']): Request {
+    const obj: any = {
+      id: 0,
+      namespace: '',
+      forwarded: false,
+      timeoutMs: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.namespace = reader.string()
+          break
+        }
+        case 3: {
+          obj.forwarded = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          obj.timeoutMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 5: {
+          obj.origin = reader.string()
+          break
+        }
+        case 6: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 7: {
+          obj.relayed = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 9: {
+          obj.movable = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 10: {
+          obj.propose = Propose.read(reader, reader.enter(), limits?.propose)
+          break
+        }
+        case 170: {
+          obj.proposeOnce = Propose.read(reader, reader.enter(), limits?.proposeOnce)
+          break
+        }
+        case 11: {
+          obj.get = Get.read(reader, reader.enter(), limits?.get)
+          break
+        }
+        case 12: {
+          obj.scan = Scan.read(reader, reader.enter(), limits?.scan)
+          break
+        }
+        case 13: {
+          obj.barrier = Barrier.read(reader, reader.enter(), limits?.barrier)
+          break
+        }
+        case 14: {
+          obj.members = Members.read(reader, reader.enter(), limits?.members)
+          break
+        }
+        case 15: {
+          obj.stats = Stats.read(reader, reader.enter(), limits?.stats)
+          break
+        }
+        case 16: {
+          obj.changeMembers = ChangeMembers.read(reader, reader.enter(), limits?.changeMembers)
+          break
+        }
+        case 17: {
+          obj.transfer = Transfer.read(reader, reader.enter(), limits?.transfer)
+          break
+        }
+        case 18: {
+          obj.join = Join.read(reader, reader.enter(), limits?.join)
+          break
+        }
+        case 19: {
+          obj.exchangePeers = ExchangePeers.read(reader, reader.enter(), limits?.exchangePeers)
+          break
+        }
+        case 20: {
+          obj.formation = Formation.read(reader, reader.enter(), limits?.formation)
+          break
+        }
+        case 21: {
+          obj.removed = Removed.read(reader, reader.enter(), limits?.removed)
+          break
+        }
+        case 22: {
+          obj.changePolicy = ChangePolicy.read(reader, reader.enter(), limits?.changePolicy)
+          break
+        }
+        case 23: {
+          obj.readPolicy = ReadPolicy.read(reader, reader.enter(), limits?.readPolicy)
+          break
+        }
+        case 24: {
+          obj.changes = Changes.read(reader, reader.enter(), limits?.changes)
+          break
+        }
+        case 25: {
+          obj.keepAlive = KeepAlive.read(reader, reader.enter(), limits?.keepAlive)
+          break
+        }
+        case 26: {
+          obj.leaseStatus = LeaseStatus.read(reader, reader.enter(), limits?.leaseStatus)
+          break
+        }
+        case 27: {
+          obj.listLeases = ListLeases.read(reader, reader.enter(), limits?.listLeases)
+          break
+        }
+        case 28: {
+          obj.publish = Publish.read(reader, reader.enter(), limits?.publish)
+          break
+        }
+        case 29: {
+          obj.listen = Listen.read(reader, reader.enter(), limits?.listen)
+          break
+        }
+        case 30: {
+          obj.ready = Ready.read(reader, reader.enter(), limits?.ready)
+          break
+        }
+        case 31: {
+          obj.leave = Leave.read(reader, reader.enter(), limits?.leave)
+          break
+        }
+        case 32: {
+          obj.groupHealth = GroupHealth.read(reader, reader.enter(), limits?.groupHealth)
+          break
+        }
+        case 33: {
+          obj.operatorToken = reader.string()
+          break
+        }
+        case 8: {
+          obj.accessToken = reader.string()
+          break
+        }
+        case 130: {
+          obj.forPool = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 131: {
+          obj.passTo = reader.string()
+          break
+        }
+        case 35: {
+          obj.meet = Meet.read(reader, reader.enter(), limits?.meet)
+          break
+        }
+        case 38: {
+          obj.readGroupFacts = ReadGroupFacts.read(reader, reader.enter(), limits?.readGroupFacts)
+          break
+        }
+        case 39: {
+          obj.leaderLoad = LeaderLoad.read(reader, reader.enter(), limits?.leaderLoad)
+          break
+        }
+        case 40: {
+          obj.getMany = GetMany.read(reader, reader.enter(), limits?.getMany)
+          break
+        }
+        case 45: {
+          obj.readSnapshot = ReadSnapshot.read(reader, reader.enter(), limits?.readSnapshot)
+          break
+        }
+        case 46: {
+          obj.knownCommands = KnownCommands.read(reader, reader.enter(), limits?.knownCommands)
+          break
+        }
+        case 190: {
+          obj.readMachineVersion = ReadMachineVersion.read(reader, reader.enter(), limits?.readMachineVersion)
+          break
+        }
+        case 191: {
+          obj.raiseMachineVersion = MachineVersion.read(reader, reader.enter(), limits?.raiseMachineVersion)
+          break
+        }
+        case 47: {
+          obj.readDigest = ReadDigest.read(reader, reader.enter(), limits?.readDigest)
+          break
+        }
+        case 48: {
+          obj.verify = Verify.read(reader, reader.enter(), limits?.verify)
+          break
+        }
+        case 60: {
+          obj.destroy = Destroy.read(reader, reader.enter(), limits?.destroy)
+          break
+        }
+        case 61: {
+          obj.deleted = Deleted.read(reader, reader.enter(), limits?.deleted)
+          break
+        }
+        case 62: {
+          obj.readDeletion = ReadDeletion.read(reader, reader.enter(), limits?.readDeletion)
+          break
+        }
+        case 49: {
+          obj.readQuota = ReadQuota.read(reader, reader.enter(), limits?.readQuota)
+          break
+        }
+        case 55: {
+          obj.diskReport = DiskReport.read(reader, reader.enter(), limits?.diskReport)
+          break
+        }
+        case 56: {
+          obj.compact = Compact.read(reader, reader.enter(), limits?.compact)
+          break
+        }
+        case 110: {
+          obj.poolQuestion = PoolQuestion.read(reader, reader.enter(), limits?.poolQuestion)
+          break
+        }
+        case 111: {
+          obj.safeToStop = SafeToStop.read(reader, reader.enter(), limits?.safeToStop)
+          break
+        }
+        case 70: {
+          obj.stopping = Stopping.read(reader, reader.enter(), limits?.stopping)
+          break
+        }
+        case 57: {
+          obj.memberClocks = MemberClocks.read(reader, reader.enter(), limits?.memberClocks)
+          break
+        }
+        case 75: {
+          obj.healthReport = HealthReport.read(reader, reader.enter(), limits?.healthReport)
+          break
+        }
+        case 90: {
+          obj.introduce = Introduce.read(reader, reader.enter(), limits?.introduce)
+          break
+        }
+        case 91: {
+          obj.dialBack = DialBack.read(reader, reader.enter(), limits?.dialBack)
+          break
+        }
+        case 125: {
+          obj.backupReport = BackupReport.read(reader, reader.enter(), limits?.backupReport)
+          break
+        }
+        case 115: {
+          obj.backupPiece = BackupPiece.read(reader, reader.enter(), limits?.backupPiece)
+          break
+        }
+        case 100: {
+          obj.readKnownGroup = ReadKnownGroup.read(reader, reader.enter(), limits?.readKnownGroup)
+          break
+        }
+        case 140: {
+          obj.waitForItems = WaitForItems.read(reader, reader.enter(), limits?.waitForItems)
+          break
+        }
+        case 141: {
+          obj.readUnattended = ReadUnattended.read(reader, reader.enter(), limits?.readUnattended)
+          break
+        }
+        case 142: {
+          obj.listBacklogs = ListBacklogs.read(reader, reader.enter(), limits?.listBacklogs)
+          break
+        }
+        case 143: {
+          obj.countTickets = CountTickets.read(reader, reader.enter(), limits?.countTickets)
+          break
+        }
+        case 150: {
+          obj.updateWaits = UpdateWaits.read(reader, reader.enter(), limits?.updateWaits)
+          break
+        }
+        case 151: {
+          obj.pollWaits = PollWaits.read(reader, reader.enter(), limits?.pollWaits)
+          break
+        }
+        case 160: {
+          obj.findHosts = FindHosts.read(reader, reader.enter(), limits?.findHosts)
+          break
+        }
+        case 161: {
+          obj.stopHosting = StopHosting.read(reader, reader.enter(), limits?.stopHosting)
+          break
+        }
+        case 180: {
+          obj.machineQuery = MachineQuery.read(reader, reader.enter(), limits?.machineQuery)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Request>): Uint8Array {
-    return encodeMessage(obj, Request.codec())
+    return encodeFrame(Request, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Request>): Request {
-    return decodeMessage(buf, Request.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Request>): Request {
+    return Request.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -1419,529 +1067,379 @@ export interface Response {
 }
 
 export namespace Response {
-  let _codec: Codec<Response>
-
-  export const codec = (): Codec<Response> => {
-    if (_codec == null) {
-      _codec = message<Response>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.id != null && obj.id !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.id)
-        }
-
-        if (obj.failure != null) {
-          w.uint32(18)
-          Failure.codec().encode(obj.failure, w)
-        }
-
-        if (obj.leader != null) {
-          w.uint32(26)
-          w.string(obj.leader)
-        }
-
-        if (obj.proposed != null) {
-          w.uint32(82)
-          Proposed.codec().encode(obj.proposed, w)
-        }
-
-        if (obj.got != null) {
-          w.uint32(90)
-          Got.codec().encode(obj.got, w)
-        }
-
-        if (obj.rowList != null) {
-          w.uint32(98)
-          RowList.codec().encode(obj.rowList, w)
-        }
-
-        if (obj.index != null) {
-          w.uint32(106)
-          Index.codec().encode(obj.index, w)
-        }
-
-        if (obj.memberList != null) {
-          w.uint32(114)
-          MemberList.codec().encode(obj.memberList, w)
-        }
-
-        if (obj.stats != null) {
-          w.uint32(122)
-          StatsJson.codec().encode(obj.stats, w)
-        }
-
-        if (obj.joined != null) {
-          w.uint32(130)
-          Joined.codec().encode(obj.joined, w)
-        }
-
-        if (obj.peerList != null) {
-          w.uint32(138)
-          PeerList.codec().encode(obj.peerList, w)
-        }
-
-        if (obj.formation != null) {
-          w.uint32(146)
-          Formation.codec().encode(obj.formation, w)
-        }
-
-        if (obj.policy != null) {
-          w.uint32(154)
-          PolicyText.codec().encode(obj.policy, w)
-        }
-
-        if (obj.changeList != null) {
-          w.uint32(162)
-          ChangeList.codec().encode(obj.changeList, w)
-        }
-
-        if (obj.leaseList != null) {
-          w.uint32(170)
-          LeaseList.codec().encode(obj.leaseList, w)
-        }
-
-        if (obj.leaseState != null) {
-          w.uint32(178)
-          LeaseState.codec().encode(obj.leaseState, w)
-        }
-
-        if (obj.published != null) {
-          w.uint32(186)
-          Published.codec().encode(obj.published, w)
-        }
-
-        if (obj.messageList != null) {
-          w.uint32(194)
-          TopicMessageList.codec().encode(obj.messageList, w)
-        }
-
-        if (obj.readiness != null) {
-          w.uint32(202)
-          Readiness.codec().encode(obj.readiness, w)
-        }
-
-        if (obj.groupHealth != null) {
-          w.uint32(210)
-          GroupHealth.codec().encode(obj.groupHealth, w)
-        }
-
-        if (obj.met != null) {
-          w.uint32(242)
-          Met.codec().encode(obj.met, w)
-        }
-
-        if (obj.groupFacts != null) {
-          w.uint32(266)
-          GroupFacts.codec().encode(obj.groupFacts, w)
-        }
-
-        if (obj.leaderLoad != null) {
-          w.uint32(274)
-          LeaderLoad.codec().encode(obj.leaderLoad, w)
-        }
-
-        if (obj.gotMany != null) {
-          w.uint32(282)
-          GotMany.codec().encode(obj.gotMany, w)
-        }
-
-        if (obj.introduction != null) {
-          w.uint32(722)
-          Introduction.codec().encode(obj.introduction, w)
-        }
-
-        if (obj.knownGroup != null) {
-          w.uint32(802)
-          KnownGroup.codec().encode(obj.knownGroup, w)
-        }
-
-        if (obj.snapshotPart != null) {
-          w.uint32(362)
-          SnapshotPart.codec().encode(obj.snapshotPart, w)
-        }
-
-        if (obj.stateDigest != null) {
-          w.uint32(378)
-          StateDigest.codec().encode(obj.stateDigest, w)
-        }
-
-        if (obj.machineVersion != null) {
-          w.uint32(1522)
-          MachineVersion.codec().encode(obj.machineVersion, w)
-        }
-
-        if (obj.verified != null) {
-          w.uint32(386)
-          Verified.codec().encode(obj.verified, w)
-        }
-
-        if (obj.deleted != null) {
-          w.uint32(490)
-          Deleted.codec().encode(obj.deleted, w)
-        }
-
-        if (obj.quotaState != null) {
-          w.uint32(394)
-          QuotaState.codec().encode(obj.quotaState, w)
-        }
-
-        if (obj.compaction != null) {
-          w.uint32(450)
-          CompactionState.codec().encode(obj.compaction, w)
-        }
-
-        if (obj.outstanding != null) {
-          w.uint32(882)
-          Outstanding.codec().encode(obj.outstanding, w)
-        }
-
-        if (obj.healthReport != null) {
-          w.uint32(602)
-          HealthReport.codec().encode(obj.healthReport, w)
-        }
-
-        if (obj.backupReport != null) {
-          w.uint32(1002)
-          BackupReport.codec().encode(obj.backupReport, w)
-        }
-
-        if (obj.memberClocks != null) {
-          w.uint32(458)
-          MemberClocks.codec().encode(obj.memberClocks, w)
-        }
-
-        if (obj.itemsAwaited != null) {
-          w.uint32(1122)
-          ItemsAwaited.codec().encode(obj.itemsAwaited, w)
-        }
-
-        if (obj.unattended != null) {
-          w.uint32(1130)
-          Unattended.codec().encode(obj.unattended, w)
-        }
-
-        if (obj.backlogList != null) {
-          w.uint32(1138)
-          BacklogList.codec().encode(obj.backlogList, w)
-        }
-
-        if (obj.ticketCount != null) {
-          w.uint32(1146)
-          TicketCount.codec().encode(obj.ticketCount, w)
-        }
-
-        if (obj.waitAnswers != null) {
-          w.uint32(1202)
-          WaitAnswers.codec().encode(obj.waitAnswers, w)
-        }
-
-        if (obj.hosts != null) {
-          w.uint32(1282)
-          Hosts.codec().encode(obj.hosts, w)
-        }
-
-        if (obj.machineAnswer != null) {
-          w.uint32(1442)
-          MachineAnswer.codec().encode(obj.machineAnswer, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          id: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.failure = Failure.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.failure
-              })
-              break
-            }
-            case 3: {
-              obj.leader = reader.string()
-              break
-            }
-            case 10: {
-              obj.proposed = Proposed.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.proposed
-              })
-              break
-            }
-            case 11: {
-              obj.got = Got.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.got
-              })
-              break
-            }
-            case 12: {
-              obj.rowList = RowList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.rowList
-              })
-              break
-            }
-            case 13: {
-              obj.index = Index.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.index
-              })
-              break
-            }
-            case 14: {
-              obj.memberList = MemberList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.memberList
-              })
-              break
-            }
-            case 15: {
-              obj.stats = StatsJson.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.stats
-              })
-              break
-            }
-            case 16: {
-              obj.joined = Joined.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.joined
-              })
-              break
-            }
-            case 17: {
-              obj.peerList = PeerList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.peerList
-              })
-              break
-            }
-            case 18: {
-              obj.formation = Formation.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.formation
-              })
-              break
-            }
-            case 19: {
-              obj.policy = PolicyText.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.policy
-              })
-              break
-            }
-            case 20: {
-              obj.changeList = ChangeList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changeList
-              })
-              break
-            }
-            case 21: {
-              obj.leaseList = LeaseList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leaseList
-              })
-              break
-            }
-            case 22: {
-              obj.leaseState = LeaseState.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leaseState
-              })
-              break
-            }
-            case 23: {
-              obj.published = Published.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.published
-              })
-              break
-            }
-            case 24: {
-              obj.messageList = TopicMessageList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.messageList
-              })
-              break
-            }
-            case 25: {
-              obj.readiness = Readiness.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.readiness
-              })
-              break
-            }
-            case 26: {
-              obj.groupHealth = GroupHealth.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.groupHealth
-              })
-              break
-            }
-            case 30: {
-              obj.met = Met.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.met
-              })
-              break
-            }
-            case 33: {
-              obj.groupFacts = GroupFacts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.groupFacts
-              })
-              break
-            }
-            case 34: {
-              obj.leaderLoad = LeaderLoad.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leaderLoad
-              })
-              break
-            }
-            case 35: {
-              obj.gotMany = GotMany.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.gotMany
-              })
-              break
-            }
-            case 90: {
-              obj.introduction = Introduction.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.introduction
-              })
-              break
-            }
-            case 100: {
-              obj.knownGroup = KnownGroup.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.knownGroup
-              })
-              break
-            }
-            case 45: {
-              obj.snapshotPart = SnapshotPart.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.snapshotPart
-              })
-              break
-            }
-            case 47: {
-              obj.stateDigest = StateDigest.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.stateDigest
-              })
-              break
-            }
-            case 190: {
-              obj.machineVersion = MachineVersion.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.machineVersion
-              })
-              break
-            }
-            case 48: {
-              obj.verified = Verified.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.verified
-              })
-              break
-            }
-            case 61: {
-              obj.deleted = Deleted.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.deleted
-              })
-              break
-            }
-            case 49: {
-              obj.quotaState = QuotaState.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.quotaState
-              })
-              break
-            }
-            case 56: {
-              obj.compaction = CompactionState.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.compaction
-              })
-              break
-            }
-            case 110: {
-              obj.outstanding = Outstanding.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.outstanding
-              })
-              break
-            }
-            case 75: {
-              obj.healthReport = HealthReport.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.healthReport
-              })
-              break
-            }
-            case 125: {
-              obj.backupReport = BackupReport.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.backupReport
-              })
-              break
-            }
-            case 57: {
-              obj.memberClocks = MemberClocks.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.memberClocks
-              })
-              break
-            }
-            case 140: {
-              obj.itemsAwaited = ItemsAwaited.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.itemsAwaited
-              })
-              break
-            }
-            case 141: {
-              obj.unattended = Unattended.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.unattended
-              })
-              break
-            }
-            case 142: {
-              obj.backlogList = BacklogList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.backlogList
-              })
-              break
-            }
-            case 143: {
-              obj.ticketCount = TicketCount.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.ticketCount
-              })
-              break
-            }
-            case 150: {
-              obj.waitAnswers = WaitAnswers.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.waitAnswers
-              })
-              break
-            }
-            case 160: {
-              obj.hosts = Hosts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.hosts
-              })
-              break
-            }
-            case 180: {
-              obj.machineAnswer = MachineAnswer.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.machineAnswer
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Response>, w: FrameWriter): void {
+    if ((obj.id != null && obj.id !== 0)) {
+      w.varint(8, obj.id)
     }
 
-    return _codec
+    if (obj.failure != null) {
+      w.message(18, Failure, obj.failure)
+    }
+
+    if (obj.leader != null) {
+      w.string(26, obj.leader)
+    }
+
+    if (obj.proposed != null) {
+      w.message(82, Proposed, obj.proposed)
+    }
+
+    if (obj.got != null) {
+      w.message(90, Got, obj.got)
+    }
+
+    if (obj.rowList != null) {
+      w.message(98, RowList, obj.rowList)
+    }
+
+    if (obj.index != null) {
+      w.message(106, Index, obj.index)
+    }
+
+    if (obj.memberList != null) {
+      w.message(114, MemberList, obj.memberList)
+    }
+
+    if (obj.stats != null) {
+      w.message(122, StatsJson, obj.stats)
+    }
+
+    if (obj.joined != null) {
+      w.message(130, Joined, obj.joined)
+    }
+
+    if (obj.peerList != null) {
+      w.message(138, PeerList, obj.peerList)
+    }
+
+    if (obj.formation != null) {
+      w.message(146, Formation, obj.formation)
+    }
+
+    if (obj.policy != null) {
+      w.message(154, PolicyText, obj.policy)
+    }
+
+    if (obj.changeList != null) {
+      w.message(162, ChangeList, obj.changeList)
+    }
+
+    if (obj.leaseList != null) {
+      w.message(170, LeaseList, obj.leaseList)
+    }
+
+    if (obj.leaseState != null) {
+      w.message(178, LeaseState, obj.leaseState)
+    }
+
+    if (obj.published != null) {
+      w.message(186, Published, obj.published)
+    }
+
+    if (obj.messageList != null) {
+      w.message(194, TopicMessageList, obj.messageList)
+    }
+
+    if (obj.readiness != null) {
+      w.message(202, Readiness, obj.readiness)
+    }
+
+    if (obj.groupHealth != null) {
+      w.message(210, GroupHealth, obj.groupHealth)
+    }
+
+    if (obj.met != null) {
+      w.message(242, Met, obj.met)
+    }
+
+    if (obj.groupFacts != null) {
+      w.message(266, GroupFacts, obj.groupFacts)
+    }
+
+    if (obj.leaderLoad != null) {
+      w.message(274, LeaderLoad, obj.leaderLoad)
+    }
+
+    if (obj.gotMany != null) {
+      w.message(282, GotMany, obj.gotMany)
+    }
+
+    if (obj.introduction != null) {
+      w.message(722, Introduction, obj.introduction)
+    }
+
+    if (obj.knownGroup != null) {
+      w.message(802, KnownGroup, obj.knownGroup)
+    }
+
+    if (obj.snapshotPart != null) {
+      w.message(362, SnapshotPart, obj.snapshotPart)
+    }
+
+    if (obj.stateDigest != null) {
+      w.message(378, StateDigest, obj.stateDigest)
+    }
+
+    if (obj.machineVersion != null) {
+      w.message(1522, MachineVersion, obj.machineVersion)
+    }
+
+    if (obj.verified != null) {
+      w.message(386, Verified, obj.verified)
+    }
+
+    if (obj.deleted != null) {
+      w.message(490, Deleted, obj.deleted)
+    }
+
+    if (obj.quotaState != null) {
+      w.message(394, QuotaState, obj.quotaState)
+    }
+
+    if (obj.compaction != null) {
+      w.message(450, CompactionState, obj.compaction)
+    }
+
+    if (obj.outstanding != null) {
+      w.message(882, Outstanding, obj.outstanding)
+    }
+
+    if (obj.healthReport != null) {
+      w.message(602, HealthReport, obj.healthReport)
+    }
+
+    if (obj.backupReport != null) {
+      w.message(1002, BackupReport, obj.backupReport)
+    }
+
+    if (obj.memberClocks != null) {
+      w.message(458, MemberClocks, obj.memberClocks)
+    }
+
+    if (obj.itemsAwaited != null) {
+      w.message(1122, ItemsAwaited, obj.itemsAwaited)
+    }
+
+    if (obj.unattended != null) {
+      w.message(1130, Unattended, obj.unattended)
+    }
+
+    if (obj.backlogList != null) {
+      w.message(1138, BacklogList, obj.backlogList)
+    }
+
+    if (obj.ticketCount != null) {
+      w.message(1146, TicketCount, obj.ticketCount)
+    }
+
+    if (obj.waitAnswers != null) {
+      w.message(1202, WaitAnswers, obj.waitAnswers)
+    }
+
+    if (obj.hosts != null) {
+      w.message(1282, Hosts, obj.hosts)
+    }
+
+    if (obj.machineAnswer != null) {
+      w.message(1442, MachineAnswer, obj.machineAnswer)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Response>['limits']): Response {
+    const obj: any = {
+      id: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          break
+        }
+        case 3: {
+          obj.leader = reader.string()
+          break
+        }
+        case 10: {
+          obj.proposed = Proposed.read(reader, reader.enter(), limits?.proposed)
+          break
+        }
+        case 11: {
+          obj.got = Got.read(reader, reader.enter(), limits?.got)
+          break
+        }
+        case 12: {
+          obj.rowList = RowList.read(reader, reader.enter(), limits?.rowList)
+          break
+        }
+        case 13: {
+          obj.index = Index.read(reader, reader.enter(), limits?.index)
+          break
+        }
+        case 14: {
+          obj.memberList = MemberList.read(reader, reader.enter(), limits?.memberList)
+          break
+        }
+        case 15: {
+          obj.stats = StatsJson.read(reader, reader.enter(), limits?.stats)
+          break
+        }
+        case 16: {
+          obj.joined = Joined.read(reader, reader.enter(), limits?.joined)
+          break
+        }
+        case 17: {
+          obj.peerList = PeerList.read(reader, reader.enter(), limits?.peerList)
+          break
+        }
+        case 18: {
+          obj.formation = Formation.read(reader, reader.enter(), limits?.formation)
+          break
+        }
+        case 19: {
+          obj.policy = PolicyText.read(reader, reader.enter(), limits?.policy)
+          break
+        }
+        case 20: {
+          obj.changeList = ChangeList.read(reader, reader.enter(), limits?.changeList)
+          break
+        }
+        case 21: {
+          obj.leaseList = LeaseList.read(reader, reader.enter(), limits?.leaseList)
+          break
+        }
+        case 22: {
+          obj.leaseState = LeaseState.read(reader, reader.enter(), limits?.leaseState)
+          break
+        }
+        case 23: {
+          obj.published = Published.read(reader, reader.enter(), limits?.published)
+          break
+        }
+        case 24: {
+          obj.messageList = TopicMessageList.read(reader, reader.enter(), limits?.messageList)
+          break
+        }
+        case 25: {
+          obj.readiness = Readiness.read(reader, reader.enter(), limits?.readiness)
+          break
+        }
+        case 26: {
+          obj.groupHealth = GroupHealth.read(reader, reader.enter(), limits?.groupHealth)
+          break
+        }
+        case 30: {
+          obj.met = Met.read(reader, reader.enter(), limits?.met)
+          break
+        }
+        case 33: {
+          obj.groupFacts = GroupFacts.read(reader, reader.enter(), limits?.groupFacts)
+          break
+        }
+        case 34: {
+          obj.leaderLoad = LeaderLoad.read(reader, reader.enter(), limits?.leaderLoad)
+          break
+        }
+        case 35: {
+          obj.gotMany = GotMany.read(reader, reader.enter(), limits?.gotMany)
+          break
+        }
+        case 90: {
+          obj.introduction = Introduction.read(reader, reader.enter(), limits?.introduction)
+          break
+        }
+        case 100: {
+          obj.knownGroup = KnownGroup.read(reader, reader.enter(), limits?.knownGroup)
+          break
+        }
+        case 45: {
+          obj.snapshotPart = SnapshotPart.read(reader, reader.enter(), limits?.snapshotPart)
+          break
+        }
+        case 47: {
+          obj.stateDigest = StateDigest.read(reader, reader.enter(), limits?.stateDigest)
+          break
+        }
+        case 190: {
+          obj.machineVersion = MachineVersion.read(reader, reader.enter(), limits?.machineVersion)
+          break
+        }
+        case 48: {
+          obj.verified = Verified.read(reader, reader.enter(), limits?.verified)
+          break
+        }
+        case 61: {
+          obj.deleted = Deleted.read(reader, reader.enter(), limits?.deleted)
+          break
+        }
+        case 49: {
+          obj.quotaState = QuotaState.read(reader, reader.enter(), limits?.quotaState)
+          break
+        }
+        case 56: {
+          obj.compaction = CompactionState.read(reader, reader.enter(), limits?.compaction)
+          break
+        }
+        case 110: {
+          obj.outstanding = Outstanding.read(reader, reader.enter(), limits?.outstanding)
+          break
+        }
+        case 75: {
+          obj.healthReport = HealthReport.read(reader, reader.enter(), limits?.healthReport)
+          break
+        }
+        case 125: {
+          obj.backupReport = BackupReport.read(reader, reader.enter(), limits?.backupReport)
+          break
+        }
+        case 57: {
+          obj.memberClocks = MemberClocks.read(reader, reader.enter(), limits?.memberClocks)
+          break
+        }
+        case 140: {
+          obj.itemsAwaited = ItemsAwaited.read(reader, reader.enter(), limits?.itemsAwaited)
+          break
+        }
+        case 141: {
+          obj.unattended = Unattended.read(reader, reader.enter(), limits?.unattended)
+          break
+        }
+        case 142: {
+          obj.backlogList = BacklogList.read(reader, reader.enter(), limits?.backlogList)
+          break
+        }
+        case 143: {
+          obj.ticketCount = TicketCount.read(reader, reader.enter(), limits?.ticketCount)
+          break
+        }
+        case 150: {
+          obj.waitAnswers = WaitAnswers.read(reader, reader.enter(), limits?.waitAnswers)
+          break
+        }
+        case 160: {
+          obj.hosts = Hosts.read(reader, reader.enter(), limits?.hosts)
+          break
+        }
+        case 180: {
+          obj.machineAnswer = MachineAnswer.read(reader, reader.enter(), limits?.machineAnswer)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Response>): Uint8Array {
-    return encodeMessage(obj, Response.codec())
+    return encodeFrame(Response, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Response>): Response {
-    return decodeMessage(buf, Response.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Response>): Response {
+    return Response.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -1956,113 +1454,84 @@ export interface Failure {
 }
 
 export namespace Failure {
-  let _codec: Codec<Failure>
-
-  export const codec = (): Codec<Failure> => {
-    if (_codec == null) {
-      _codec = message<Failure>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.name != null && obj.name !== '')) {
-          w.uint32(10)
-          w.string(obj.name)
-        }
-
-        if ((obj.message != null && obj.message !== '')) {
-          w.uint32(18)
-          w.string(obj.message)
-        }
-
-        if (obj.leader != null) {
-          w.uint32(26)
-          w.string(obj.leader)
-        }
-
-        if (obj.missing != null) {
-          w.uint32(34)
-          w.string(obj.missing)
-        }
-
-        if (obj.isBlank != null) {
-          w.uint32(48)
-          w.bool(obj.isBlank)
-        }
-
-        if (obj.hint != null) {
-          w.uint32(58)
-          w.string(obj.hint)
-        }
-
-        if (obj.reason != null) {
-          w.uint32(66)
-          w.string(obj.reason)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          name: '',
-          message: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.name = reader.string()
-              break
-            }
-            case 2: {
-              obj.message = reader.string()
-              break
-            }
-            case 3: {
-              obj.leader = reader.string()
-              break
-            }
-            case 4: {
-              obj.missing = reader.string()
-              break
-            }
-            case 6: {
-              obj.isBlank = reader.bool()
-              break
-            }
-            case 7: {
-              obj.hint = reader.string()
-              break
-            }
-            case 8: {
-              obj.reason = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Failure>, w: FrameWriter): void {
+    if ((obj.name != null && obj.name !== '')) {
+      w.string(10, obj.name)
     }
 
-    return _codec
+    if ((obj.message != null && obj.message !== '')) {
+      w.string(18, obj.message)
+    }
+
+    if (obj.leader != null) {
+      w.string(26, obj.leader)
+    }
+
+    if (obj.missing != null) {
+      w.string(34, obj.missing)
+    }
+
+    if (obj.isBlank != null) {
+      w.varint(48, obj.isBlank ? 1 : 0)
+    }
+
+    if (obj.hint != null) {
+      w.string(58, obj.hint)
+    }
+
+    if (obj.reason != null) {
+      w.string(66, obj.reason)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Failure>['limits']): Failure {
+    const obj: any = {
+      name: '',
+      message: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.name = reader.string()
+          break
+        }
+        case 2: {
+          obj.message = reader.string()
+          break
+        }
+        case 3: {
+          obj.leader = reader.string()
+          break
+        }
+        case 4: {
+          obj.missing = reader.string()
+          break
+        }
+        case 6: {
+          obj.isBlank = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 7: {
+          obj.hint = reader.string()
+          break
+        }
+        case 8: {
+          obj.reason = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Failure>): Uint8Array {
-    return encodeMessage(obj, Failure.codec())
+    return encodeFrame(Failure, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Failure>): Failure {
-    return decodeMessage(buf, Failure.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Failure>): Failure {
+    return Failure.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2080,13 +1549,6 @@ enum __ConsistencyValues {
   BOUNDED = 3
 }
 
-export namespace Consistency {
-  let _codec
-  export const codec = (): Codec<Consistency> => {
-    return _codec ??= enumeration<Consistency>(__ConsistencyValues)
-  }
-}
-
 export interface Propose {
   command: Uint8Array
   kv: boolean
@@ -2098,117 +1560,84 @@ export interface Propose {
 }
 
 export namespace Propose {
-  let _codec: Codec<Propose>
-
-  export const codec = (): Codec<Propose> => {
-    if (_codec == null) {
-      _codec = message<Propose>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.command != null && obj.command.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.command)
-        }
-
-        if ((obj.kv != null && obj.kv !== false)) {
-          w.uint32(16)
-          w.bool(obj.kv)
-        }
-
-        if (obj.claims != null) {
-          w.uint32(26)
-          LeaseClaims.codec().encode(obj.claims, w)
-        }
-
-        if (obj.absorbedRevision != null) {
-          w.uint32(32)
-          w.uint64Number(obj.absorbedRevision)
-        }
-
-        if (obj.once != null) {
-          w.uint32(42)
-          WriteId.codec().encode(obj.once, w)
-        }
-
-        if (obj.needsVersion != null) {
-          w.uint32(48)
-          w.uint32(obj.needsVersion)
-        }
-
-        if (obj.round != null) {
-          w.uint32(56)
-          w.uint32(obj.round)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          command: noBytes,
-          kv: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.command = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.kv = reader.bool()
-              break
-            }
-            case 3: {
-              obj.claims = LeaseClaims.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.claims
-              })
-              break
-            }
-            case 4: {
-              obj.absorbedRevision = reader.uint64Number()
-              break
-            }
-            case 5: {
-              obj.once = WriteId.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.once
-              })
-              break
-            }
-            case 6: {
-              obj.needsVersion = reader.uint32()
-              break
-            }
-            case 7: {
-              obj.round = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Propose>, w: FrameWriter): void {
+    if ((obj.command != null && obj.command.byteLength > 0)) {
+      w.bytes(10, obj.command)
     }
 
-    return _codec
+    if ((obj.kv != null && obj.kv !== false)) {
+      w.varint(16, obj.kv ? 1 : 0)
+    }
+
+    if (obj.claims != null) {
+      w.message(26, LeaseClaims, obj.claims)
+    }
+
+    if (obj.absorbedRevision != null) {
+      w.varint(32, obj.absorbedRevision)
+    }
+
+    if (obj.once != null) {
+      w.message(42, WriteId, obj.once)
+    }
+
+    if (obj.needsVersion != null) {
+      w.varint(48, obj.needsVersion >>> 0)
+    }
+
+    if (obj.round != null) {
+      w.varint(56, obj.round >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Propose>['limits']): Propose {
+    const obj: any = {
+      command: noBytes,
+      kv: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.command = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.kv = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          obj.claims = LeaseClaims.read(reader, reader.enter(), limits?.claims)
+          break
+        }
+        case 4: {
+          obj.absorbedRevision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 5: {
+          obj.once = WriteId.read(reader, reader.enter(), limits?.once)
+          break
+        }
+        case 6: {
+          obj.needsVersion = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 7: {
+          obj.round = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Propose>): Uint8Array {
-    return encodeMessage(obj, Propose.codec())
+    return encodeFrame(Propose, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Propose>): Propose {
-    return decodeMessage(buf, Propose.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Propose>): Propose {
+    return Propose.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2220,95 +1649,67 @@ export interface WriteId {
 }
 
 export namespace WriteId {
-  let _codec: Codec<WriteId>
-
-  export const codec = (): Codec<WriteId> => {
-    if (_codec == null) {
-      _codec = message<WriteId>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.id != null && obj.id !== '')) {
-          w.uint32(10)
-          w.string(obj.id)
-        }
-
-        if ((obj.after != null && obj.after !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.after)
-        }
-
-        if (obj.leftOut != null && obj.leftOut.length > 0) {
-          for (const value of obj.leftOut) {
-            w.uint32(26)
-            Refused.codec().encode(value, w)
-          }
-        }
-
-        if (obj.caller != null) {
-          w.uint32(34)
-          w.string(obj.caller)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          id: '',
-          after: 0,
-          leftOut: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.string()
-              break
-            }
-            case 2: {
-              obj.after = reader.uint64Number()
-              break
-            }
-            case 3: {
-              if (opts.limits?.leftOut != null && obj.leftOut.length === opts.limits.leftOut) {
-                throw new MaxLengthError('Decode error - repeated field "leftOut" had too many elements')
-              }
-
-              obj.leftOut.push(Refused.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leftOut$
-              }))
-              break
-            }
-            case 4: {
-              obj.caller = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<WriteId>, w: FrameWriter): void {
+    if ((obj.id != null && obj.id !== '')) {
+      w.string(10, obj.id)
     }
 
-    return _codec
+    if ((obj.after != null && obj.after !== 0)) {
+      w.varint(16, obj.after)
+    }
+
+    if (obj.leftOut != null && obj.leftOut.length > 0) {
+      for (const value of obj.leftOut) {
+        w.message(26, Refused, value)
+      }
+    }
+
+    if (obj.caller != null) {
+      w.string(34, obj.caller)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WriteId>['limits']): WriteId {
+    const obj: any = {
+      id: '',
+      after: 0,
+      leftOut: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = reader.string()
+          break
+        }
+        case 2: {
+          obj.after = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          if (limits?.leftOut != null && obj.leftOut.length === limits.leftOut) {
+            throw new RangeError('Decode error - repeated field "leftOut" had too many elements')
+          }
+
+          obj.leftOut.push(Refused.read(reader, reader.enter(), limits?.leftOut$))
+          break
+        }
+        case 4: {
+          obj.caller = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<WriteId>): Uint8Array {
-    return encodeMessage(obj, WriteId.codec())
+    return encodeFrame(WriteId, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WriteId>): WriteId {
-    return decodeMessage(buf, WriteId.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<WriteId>): WriteId {
+    return WriteId.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2317,66 +1718,41 @@ export interface LeaseClaims {
 }
 
 export namespace LeaseClaims {
-  let _codec: Codec<LeaseClaims>
+  export function write (obj: Partial<LeaseClaims>, w: FrameWriter): void {
+    if (obj.list != null && obj.list.length > 0) {
+      for (const value of obj.list) {
+        w.message(10, LeaseClaim, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<LeaseClaims> => {
-    if (_codec == null) {
-      _codec = message<LeaseClaims>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.list != null && obj.list.length > 0) {
-          for (const value of obj.list) {
-            w.uint32(10)
-            LeaseClaim.codec().encode(value, w)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          list: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.list != null && obj.list.length === opts.limits.list) {
-                throw new MaxLengthError('Decode error - repeated field "list" had too many elements')
-              }
-
-              obj.list.push(LeaseClaim.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.list$
-              }))
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseClaims>['limits']): LeaseClaims {
+    const obj: any = {
+      list: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.list != null && obj.list.length === limits.list) {
+            throw new RangeError('Decode error - repeated field "list" had too many elements')
+          }
+
+          obj.list.push(LeaseClaim.read(reader, reader.enter(), limits?.list$))
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LeaseClaims>): Uint8Array {
-    return encodeMessage(obj, LeaseClaims.codec())
+    return encodeFrame(LeaseClaims, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaseClaims>): LeaseClaims {
-    return decodeMessage(buf, LeaseClaims.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseClaims>): LeaseClaims {
+    return LeaseClaims.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2386,68 +1762,44 @@ export interface LeaseClaim {
 }
 
 export namespace LeaseClaim {
-  let _codec: Codec<LeaseClaim>
-
-  export const codec = (): Codec<LeaseClaim> => {
-    if (_codec == null) {
-      _codec = message<LeaseClaim>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.id != null && obj.id !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.id)
-        }
-
-        if ((obj.claim != null && obj.claim !== '')) {
-          w.uint32(18)
-          w.string(obj.claim)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          id: 0,
-          claim: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.claim = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LeaseClaim>, w: FrameWriter): void {
+    if ((obj.id != null && obj.id !== 0)) {
+      w.varint(8, obj.id)
     }
 
-    return _codec
+    if ((obj.claim != null && obj.claim !== '')) {
+      w.string(18, obj.claim)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseClaim>['limits']): LeaseClaim {
+    const obj: any = {
+      id: 0,
+      claim: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.claim = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LeaseClaim>): Uint8Array {
-    return encodeMessage(obj, LeaseClaim.codec())
+    return encodeFrame(LeaseClaim, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaseClaim>): LeaseClaim {
-    return decodeMessage(buf, LeaseClaim.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseClaim>): LeaseClaim {
+    return LeaseClaim.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2459,95 +1811,67 @@ export interface Proposed {
 }
 
 export namespace Proposed {
-  let _codec: Codec<Proposed>
-
-  export const codec = (): Codec<Proposed> => {
-    if (_codec == null) {
-      _codec = message<Proposed>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.index)
-        }
-
-        if ((obj.result != null && obj.result.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.result)
-        }
-
-        if (obj.refused != null && obj.refused.length > 0) {
-          for (const value of obj.refused) {
-            w.uint32(26)
-            Refused.codec().encode(value, w)
-          }
-        }
-
-        if (obj.isRecorded != null) {
-          w.uint32(32)
-          w.bool(obj.isRecorded)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          index: 0,
-          result: noBytes,
-          refused: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.result = reader.bytes()
-              break
-            }
-            case 3: {
-              if (opts.limits?.refused != null && obj.refused.length === opts.limits.refused) {
-                throw new MaxLengthError('Decode error - repeated field "refused" had too many elements')
-              }
-
-              obj.refused.push(Refused.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.refused$
-              }))
-              break
-            }
-            case 4: {
-              obj.isRecorded = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Proposed>, w: FrameWriter): void {
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(8, obj.index)
     }
 
-    return _codec
+    if ((obj.result != null && obj.result.byteLength > 0)) {
+      w.bytes(18, obj.result)
+    }
+
+    if (obj.refused != null && obj.refused.length > 0) {
+      for (const value of obj.refused) {
+        w.message(26, Refused, value)
+      }
+    }
+
+    if (obj.isRecorded != null) {
+      w.varint(32, obj.isRecorded ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Proposed>['limits']): Proposed {
+    const obj: any = {
+      index: 0,
+      result: noBytes,
+      refused: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.result = reader.bytes()
+          break
+        }
+        case 3: {
+          if (limits?.refused != null && obj.refused.length === limits.refused) {
+            throw new RangeError('Decode error - repeated field "refused" had too many elements')
+          }
+
+          obj.refused.push(Refused.read(reader, reader.enter(), limits?.refused$))
+          break
+        }
+        case 4: {
+          obj.isRecorded = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Proposed>): Uint8Array {
-    return encodeMessage(obj, Proposed.codec())
+    return encodeFrame(Proposed, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Proposed>): Proposed {
-    return decodeMessage(buf, Proposed.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Proposed>): Proposed {
+    return Proposed.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2557,69 +1881,43 @@ export interface Refused {
 }
 
 export namespace Refused {
-  let _codec: Codec<Refused>
-
-  export const codec = (): Codec<Refused> => {
-    if (_codec == null) {
-      _codec = message<Refused>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.position != null && obj.position !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.position)
-        }
-
-        if (obj.failure != null) {
-          w.uint32(18)
-          Failure.codec().encode(obj.failure, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          position: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.position = reader.uint32()
-              break
-            }
-            case 2: {
-              obj.failure = Failure.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.failure
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Refused>, w: FrameWriter): void {
+    if ((obj.position != null && obj.position !== 0)) {
+      w.varint(8, obj.position >>> 0)
     }
 
-    return _codec
+    if (obj.failure != null) {
+      w.message(18, Failure, obj.failure)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Refused>['limits']): Refused {
+    const obj: any = {
+      position: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.position = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Refused>): Uint8Array {
-    return encodeMessage(obj, Refused.codec())
+    return encodeFrame(Refused, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Refused>): Refused {
-    return decodeMessage(buf, Refused.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Refused>): Refused {
+    return Refused.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2629,67 +1927,43 @@ export interface ReadQuota {
 }
 
 export namespace ReadQuota {
-  let _codec: Codec<ReadQuota>
-
-  export const codec = (): Codec<ReadQuota> => {
-    if (_codec == null) {
-      _codec = message<ReadQuota>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
-          w.uint32(8)
-          Consistency.codec().encode(obj.consistency, w)
-        }
-
-        if (obj.maxAgeMs != null) {
-          w.uint32(16)
-          w.uint32(obj.maxAgeMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          consistency: Consistency.LINEARIZABLE
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.consistency = Consistency.codec().decode(reader)
-              break
-            }
-            case 2: {
-              obj.maxAgeMs = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ReadQuota>, w: FrameWriter): void {
+    if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
+      w.varint(8, mapEnum(__ConsistencyValues, obj.consistency))
     }
 
-    return _codec
+    if (obj.maxAgeMs != null) {
+      w.varint(16, obj.maxAgeMs >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadQuota>['limits']): ReadQuota {
+    const obj: any = {
+      consistency: Consistency.LINEARIZABLE
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.consistency = mapEnum(__ConsistencyValues, (reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 2: {
+          obj.maxAgeMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ReadQuota>): Uint8Array {
-    return encodeMessage(obj, ReadQuota.codec())
+    return encodeFrame(ReadQuota, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadQuota>): ReadQuota {
-    return decodeMessage(buf, ReadQuota.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadQuota>): ReadQuota {
+    return ReadQuota.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2700,77 +1974,52 @@ export interface MachineQuery {
 }
 
 export namespace MachineQuery {
-  let _codec: Codec<MachineQuery>
-
-  export const codec = (): Codec<MachineQuery> => {
-    if (_codec == null) {
-      _codec = message<MachineQuery>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.data != null && obj.data.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.data)
-        }
-
-        if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
-          w.uint32(16)
-          Consistency.codec().encode(obj.consistency, w)
-        }
-
-        if (obj.maxAgeMs != null) {
-          w.uint32(24)
-          w.uint32(obj.maxAgeMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          data: noBytes,
-          consistency: Consistency.LINEARIZABLE
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.data = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.consistency = Consistency.codec().decode(reader)
-              break
-            }
-            case 3: {
-              obj.maxAgeMs = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<MachineQuery>, w: FrameWriter): void {
+    if ((obj.data != null && obj.data.byteLength > 0)) {
+      w.bytes(10, obj.data)
     }
 
-    return _codec
+    if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
+      w.varint(16, mapEnum(__ConsistencyValues, obj.consistency))
+    }
+
+    if (obj.maxAgeMs != null) {
+      w.varint(24, obj.maxAgeMs >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MachineQuery>['limits']): MachineQuery {
+    const obj: any = {
+      data: noBytes,
+      consistency: Consistency.LINEARIZABLE
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.data = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.consistency = mapEnum(__ConsistencyValues, (reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 3: {
+          obj.maxAgeMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<MachineQuery>): Uint8Array {
-    return encodeMessage(obj, MachineQuery.codec())
+    return encodeFrame(MachineQuery, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MachineQuery>): MachineQuery {
-    return decodeMessage(buf, MachineQuery.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<MachineQuery>): MachineQuery {
+    return MachineQuery.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2780,68 +2029,44 @@ export interface MachineAnswer {
 }
 
 export namespace MachineAnswer {
-  let _codec: Codec<MachineAnswer>
-
-  export const codec = (): Codec<MachineAnswer> => {
-    if (_codec == null) {
-      _codec = message<MachineAnswer>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.result != null && obj.result.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.result)
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.index)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          result: noBytes,
-          index: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.result = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<MachineAnswer>, w: FrameWriter): void {
+    if ((obj.result != null && obj.result.byteLength > 0)) {
+      w.bytes(10, obj.result)
     }
 
-    return _codec
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(16, obj.index)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MachineAnswer>['limits']): MachineAnswer {
+    const obj: any = {
+      result: noBytes,
+      index: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.result = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<MachineAnswer>): Uint8Array {
-    return encodeMessage(obj, MachineAnswer.codec())
+    return encodeFrame(MachineAnswer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MachineAnswer>): MachineAnswer {
-    return decodeMessage(buf, MachineAnswer.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<MachineAnswer>): MachineAnswer {
+    return MachineAnswer.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2851,65 +2076,41 @@ export interface QuotaAmounts {
 }
 
 export namespace QuotaAmounts {
-  let _codec: Codec<QuotaAmounts>
-
-  export const codec = (): Codec<QuotaAmounts> => {
-    if (_codec == null) {
-      _codec = message<QuotaAmounts>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.bytes != null) {
-          w.uint32(8)
-          w.uint64Number(obj.bytes)
-        }
-
-        if (obj.keys != null) {
-          w.uint32(16)
-          w.uint64Number(obj.keys)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.bytes = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.keys = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<QuotaAmounts>, w: FrameWriter): void {
+    if (obj.bytes != null) {
+      w.varint(8, obj.bytes)
     }
 
-    return _codec
+    if (obj.keys != null) {
+      w.varint(16, obj.keys)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<QuotaAmounts>['limits']): QuotaAmounts {
+    const obj: any = {}
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.bytes = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.keys = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<QuotaAmounts>): Uint8Array {
-    return encodeMessage(obj, QuotaAmounts.codec())
+    return encodeFrame(QuotaAmounts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<QuotaAmounts>): QuotaAmounts {
-    return decodeMessage(buf, QuotaAmounts.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<QuotaAmounts>): QuotaAmounts {
+    return QuotaAmounts.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -2921,91 +2122,59 @@ export interface QuotaState {
 }
 
 export namespace QuotaState {
-  let _codec: Codec<QuotaState>
-
-  export const codec = (): Codec<QuotaState> => {
-    if (_codec == null) {
-      _codec = message<QuotaState>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.limits != null) {
-          w.uint32(10)
-          QuotaAmounts.codec().encode(obj.limits, w)
-        }
-
-        if (obj.usage != null) {
-          w.uint32(18)
-          QuotaAmounts.codec().encode(obj.usage, w)
-        }
-
-        if ((obj.counting != null && obj.counting !== false)) {
-          w.uint32(24)
-          w.bool(obj.counting)
-        }
-
-        if (obj.freshness != null) {
-          w.uint32(34)
-          Freshness.codec().encode(obj.freshness, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          counting: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.limits = QuotaAmounts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.limits
-              })
-              break
-            }
-            case 2: {
-              obj.usage = QuotaAmounts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.usage
-              })
-              break
-            }
-            case 3: {
-              obj.counting = reader.bool()
-              break
-            }
-            case 4: {
-              obj.freshness = Freshness.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.freshness
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<QuotaState>, w: FrameWriter): void {
+    if (obj.limits != null) {
+      w.message(10, QuotaAmounts, obj.limits)
     }
 
-    return _codec
+    if (obj.usage != null) {
+      w.message(18, QuotaAmounts, obj.usage)
+    }
+
+    if ((obj.counting != null && obj.counting !== false)) {
+      w.varint(24, obj.counting ? 1 : 0)
+    }
+
+    if (obj.freshness != null) {
+      w.message(34, Freshness, obj.freshness)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<QuotaState>['limits']): QuotaState {
+    const obj: any = {
+      counting: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.limits = QuotaAmounts.read(reader, reader.enter(), limits?.limits)
+          break
+        }
+        case 2: {
+          obj.usage = QuotaAmounts.read(reader, reader.enter(), limits?.usage)
+          break
+        }
+        case 3: {
+          obj.counting = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<QuotaState>): Uint8Array {
-    return encodeMessage(obj, QuotaState.codec())
+    return encodeFrame(QuotaState, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<QuotaState>): QuotaState {
-    return decodeMessage(buf, QuotaState.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<QuotaState>): QuotaState {
+    return QuotaState.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3016,77 +2185,52 @@ export interface Get {
 }
 
 export namespace Get {
-  let _codec: Codec<Get>
-
-  export const codec = (): Codec<Get> => {
-    if (_codec == null) {
-      _codec = message<Get>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.key != null && obj.key.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.key)
-        }
-
-        if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
-          w.uint32(16)
-          Consistency.codec().encode(obj.consistency, w)
-        }
-
-        if (obj.maxAgeMs != null) {
-          w.uint32(24)
-          w.uint32(obj.maxAgeMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          key: noBytes,
-          consistency: Consistency.LINEARIZABLE
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.key = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.consistency = Consistency.codec().decode(reader)
-              break
-            }
-            case 3: {
-              obj.maxAgeMs = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Get>, w: FrameWriter): void {
+    if ((obj.key != null && obj.key.byteLength > 0)) {
+      w.bytes(10, obj.key)
     }
 
-    return _codec
+    if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
+      w.varint(16, mapEnum(__ConsistencyValues, obj.consistency))
+    }
+
+    if (obj.maxAgeMs != null) {
+      w.varint(24, obj.maxAgeMs >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Get>['limits']): Get {
+    const obj: any = {
+      key: noBytes,
+      consistency: Consistency.LINEARIZABLE
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.key = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.consistency = mapEnum(__ConsistencyValues, (reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 3: {
+          obj.maxAgeMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Get>): Uint8Array {
-    return encodeMessage(obj, Get.codec())
+    return encodeFrame(Get, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Get>): Get {
-    return decodeMessage(buf, Get.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Get>): Get {
+    return Get.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3098,90 +2242,60 @@ export interface Got {
 }
 
 export namespace Got {
-  let _codec: Codec<Got>
-
-  export const codec = (): Codec<Got> => {
-    if (_codec == null) {
-      _codec = message<Got>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.found != null && obj.found !== false)) {
-          w.uint32(8)
-          w.bool(obj.found)
-        }
-
-        if ((obj.value != null && obj.value.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.value)
-        }
-
-        if (obj.facts != null) {
-          w.uint32(26)
-          RowFacts.codec().encode(obj.facts, w)
-        }
-
-        if (obj.freshness != null) {
-          w.uint32(34)
-          Freshness.codec().encode(obj.freshness, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          found: false,
-          value: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.found = reader.bool()
-              break
-            }
-            case 2: {
-              obj.value = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.facts = RowFacts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.facts
-              })
-              break
-            }
-            case 4: {
-              obj.freshness = Freshness.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.freshness
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Got>, w: FrameWriter): void {
+    if ((obj.found != null && obj.found !== false)) {
+      w.varint(8, obj.found ? 1 : 0)
     }
 
-    return _codec
+    if ((obj.value != null && obj.value.byteLength > 0)) {
+      w.bytes(18, obj.value)
+    }
+
+    if (obj.facts != null) {
+      w.message(26, RowFacts, obj.facts)
+    }
+
+    if (obj.freshness != null) {
+      w.message(34, Freshness, obj.freshness)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Got>['limits']): Got {
+    const obj: any = {
+      found: false,
+      value: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.found = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 2: {
+          obj.value = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.facts = RowFacts.read(reader, reader.enter(), limits?.facts)
+          break
+        }
+        case 4: {
+          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Got>): Uint8Array {
-    return encodeMessage(obj, Got.codec())
+    return encodeFrame(Got, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Got>): Got {
-    return decodeMessage(buf, Got.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Got>): Got {
+    return Got.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3192,83 +2306,58 @@ export interface GetMany {
 }
 
 export namespace GetMany {
-  let _codec: Codec<GetMany>
-
-  export const codec = (): Codec<GetMany> => {
-    if (_codec == null) {
-      _codec = message<GetMany>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.keys != null && obj.keys.length > 0) {
-          for (const value of obj.keys) {
-            w.uint32(10)
-            w.bytes(value)
-          }
-        }
-
-        if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
-          w.uint32(16)
-          Consistency.codec().encode(obj.consistency, w)
-        }
-
-        if (obj.maxAgeMs != null) {
-          w.uint32(24)
-          w.uint32(obj.maxAgeMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          keys: [],
-          consistency: Consistency.LINEARIZABLE
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.keys != null && obj.keys.length === opts.limits.keys) {
-                throw new MaxLengthError('Decode error - repeated field "keys" had too many elements')
-              }
-
-              obj.keys.push(reader.bytes())
-              break
-            }
-            case 2: {
-              obj.consistency = Consistency.codec().decode(reader)
-              break
-            }
-            case 3: {
-              obj.maxAgeMs = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<GetMany>, w: FrameWriter): void {
+    if (obj.keys != null && obj.keys.length > 0) {
+      for (const value of obj.keys) {
+        w.bytes(10, value)
+      }
     }
 
-    return _codec
+    if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
+      w.varint(16, mapEnum(__ConsistencyValues, obj.consistency))
+    }
+
+    if (obj.maxAgeMs != null) {
+      w.varint(24, obj.maxAgeMs >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GetMany>['limits']): GetMany {
+    const obj: any = {
+      keys: [],
+      consistency: Consistency.LINEARIZABLE
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.keys != null && obj.keys.length === limits.keys) {
+            throw new RangeError('Decode error - repeated field "keys" had too many elements')
+          }
+
+          obj.keys.push(reader.bytes())
+          break
+        }
+        case 2: {
+          obj.consistency = mapEnum(__ConsistencyValues, (reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 3: {
+          obj.maxAgeMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<GetMany>): Uint8Array {
-    return encodeMessage(obj, GetMany.codec())
+    return encodeFrame(GetMany, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GetMany>): GetMany {
-    return decodeMessage(buf, GetMany.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<GetMany>): GetMany {
+    return GetMany.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3279,95 +2368,64 @@ export interface GotMany {
 }
 
 export namespace GotMany {
-  let _codec: Codec<GotMany>
-
-  export const codec = (): Codec<GotMany> => {
-    if (_codec == null) {
-      _codec = message<GotMany>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.values != null && obj.values.length > 0) {
-          for (const value of obj.values) {
-            w.uint32(10)
-            Got.codec().encode(value, w)
-          }
-        }
-
-        if (obj.freshness != null) {
-          w.uint32(18)
-          Freshness.codec().encode(obj.freshness, w)
-        }
-
-        if (obj.refused != null && obj.refused.length > 0) {
-          for (const value of obj.refused) {
-            w.uint32(26)
-            Refused.codec().encode(value, w)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          values: [],
-          refused: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.values != null && obj.values.length === opts.limits.values) {
-                throw new MaxLengthError('Decode error - repeated field "values" had too many elements')
-              }
-
-              obj.values.push(Got.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.values$
-              }))
-              break
-            }
-            case 2: {
-              obj.freshness = Freshness.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.freshness
-              })
-              break
-            }
-            case 3: {
-              if (opts.limits?.refused != null && obj.refused.length === opts.limits.refused) {
-                throw new MaxLengthError('Decode error - repeated field "refused" had too many elements')
-              }
-
-              obj.refused.push(Refused.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.refused$
-              }))
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<GotMany>, w: FrameWriter): void {
+    if (obj.values != null && obj.values.length > 0) {
+      for (const value of obj.values) {
+        w.message(10, Got, value)
+      }
     }
 
-    return _codec
+    if (obj.freshness != null) {
+      w.message(18, Freshness, obj.freshness)
+    }
+
+    if (obj.refused != null && obj.refused.length > 0) {
+      for (const value of obj.refused) {
+        w.message(26, Refused, value)
+      }
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GotMany>['limits']): GotMany {
+    const obj: any = {
+      values: [],
+      refused: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.values != null && obj.values.length === limits.values) {
+            throw new RangeError('Decode error - repeated field "values" had too many elements')
+          }
+
+          obj.values.push(Got.read(reader, reader.enter(), limits?.values$))
+          break
+        }
+        case 2: {
+          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          break
+        }
+        case 3: {
+          if (limits?.refused != null && obj.refused.length === limits.refused) {
+            throw new RangeError('Decode error - repeated field "refused" had too many elements')
+          }
+
+          obj.refused.push(Refused.read(reader, reader.enter(), limits?.refused$))
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<GotMany>): Uint8Array {
-    return encodeMessage(obj, GotMany.codec())
+    return encodeFrame(GotMany, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GotMany>): GotMany {
-    return decodeMessage(buf, GotMany.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<GotMany>): GotMany {
+    return GotMany.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3381,106 +2439,78 @@ export interface RowFacts {
 }
 
 export namespace RowFacts {
-  let _codec: Codec<RowFacts>
-
-  export const codec = (): Codec<RowFacts> => {
-    if (_codec == null) {
-      _codec = message<RowFacts>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.createRevision != null && obj.createRevision !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.createRevision)
-        }
-
-        if ((obj.modRevision != null && obj.modRevision !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.modRevision)
-        }
-
-        if ((obj.version != null && obj.version !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.version)
-        }
-
-        if ((obj.lease != null && obj.lease !== 0)) {
-          w.uint32(32)
-          w.uint64Number(obj.lease)
-        }
-
-        if (obj.modTime != null) {
-          w.uint32(40)
-          w.uint64Number(obj.modTime)
-        }
-
-        if (obj.ttlMs != null) {
-          w.uint32(48)
-          w.uint64Number(obj.ttlMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          createRevision: 0,
-          modRevision: 0,
-          version: 0,
-          lease: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.createRevision = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.modRevision = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.version = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.lease = reader.uint64Number()
-              break
-            }
-            case 5: {
-              obj.modTime = reader.uint64Number()
-              break
-            }
-            case 6: {
-              obj.ttlMs = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<RowFacts>, w: FrameWriter): void {
+    if ((obj.createRevision != null && obj.createRevision !== 0)) {
+      w.varint(8, obj.createRevision)
     }
 
-    return _codec
+    if ((obj.modRevision != null && obj.modRevision !== 0)) {
+      w.varint(16, obj.modRevision)
+    }
+
+    if ((obj.version != null && obj.version !== 0)) {
+      w.varint(24, obj.version)
+    }
+
+    if ((obj.lease != null && obj.lease !== 0)) {
+      w.varint(32, obj.lease)
+    }
+
+    if (obj.modTime != null) {
+      w.varint(40, obj.modTime)
+    }
+
+    if (obj.ttlMs != null) {
+      w.varint(48, obj.ttlMs)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RowFacts>['limits']): RowFacts {
+    const obj: any = {
+      createRevision: 0,
+      modRevision: 0,
+      version: 0,
+      lease: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.createRevision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.modRevision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.version = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.lease = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 5: {
+          obj.modTime = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 6: {
+          obj.ttlMs = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<RowFacts>): Uint8Array {
-    return encodeMessage(obj, RowFacts.codec())
+    return encodeFrame(RowFacts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<RowFacts>): RowFacts {
-    return decodeMessage(buf, RowFacts.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<RowFacts>): RowFacts {
+    return RowFacts.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3491,76 +2521,51 @@ export interface Freshness {
 }
 
 export namespace Freshness {
-  let _codec: Codec<Freshness>
-
-  export const codec = (): Codec<Freshness> => {
-    if (_codec == null) {
-      _codec = message<Freshness>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.revision != null && obj.revision !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.revision)
-        }
-
-        if (obj.ageMs != null) {
-          w.uint32(16)
-          w.uint32(obj.ageMs)
-        }
-
-        if (obj.index != null) {
-          w.uint32(24)
-          w.uint64Number(obj.index)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          revision: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.ageMs = reader.uint32()
-              break
-            }
-            case 3: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Freshness>, w: FrameWriter): void {
+    if ((obj.revision != null && obj.revision !== 0)) {
+      w.varint(8, obj.revision)
     }
 
-    return _codec
+    if (obj.ageMs != null) {
+      w.varint(16, obj.ageMs >>> 0)
+    }
+
+    if (obj.index != null) {
+      w.varint(24, obj.index)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Freshness>['limits']): Freshness {
+    const obj: any = {
+      revision: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.ageMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Freshness>): Uint8Array {
-    return encodeMessage(obj, Freshness.codec())
+    return encodeFrame(Freshness, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Freshness>): Freshness {
-    return decodeMessage(buf, Freshness.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Freshness>): Freshness {
+    return Freshness.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3571,79 +2576,52 @@ export interface Row {
 }
 
 export namespace Row {
-  let _codec: Codec<Row>
-
-  export const codec = (): Codec<Row> => {
-    if (_codec == null) {
-      _codec = message<Row>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.key != null && obj.key.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.key)
-        }
-
-        if ((obj.value != null && obj.value.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.value)
-        }
-
-        if (obj.facts != null) {
-          w.uint32(26)
-          RowFacts.codec().encode(obj.facts, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          key: noBytes,
-          value: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.key = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.value = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.facts = RowFacts.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.facts
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Row>, w: FrameWriter): void {
+    if ((obj.key != null && obj.key.byteLength > 0)) {
+      w.bytes(10, obj.key)
     }
 
-    return _codec
+    if ((obj.value != null && obj.value.byteLength > 0)) {
+      w.bytes(18, obj.value)
+    }
+
+    if (obj.facts != null) {
+      w.message(26, RowFacts, obj.facts)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Row>['limits']): Row {
+    const obj: any = {
+      key: noBytes,
+      value: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.key = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.value = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.facts = RowFacts.read(reader, reader.enter(), limits?.facts)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Row>): Uint8Array {
-    return encodeMessage(obj, Row.codec())
+    return encodeFrame(Row, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Row>): Row {
-    return decodeMessage(buf, Row.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Row>): Row {
+    return Row.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3661,143 +2639,111 @@ export interface Scan {
 }
 
 export namespace Scan {
-  let _codec: Codec<Scan>
-
-  export const codec = (): Codec<Scan> => {
-    if (_codec == null) {
-      _codec = message<Scan>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.from != null && obj.from.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.from)
-        }
-
-        if (obj.to != null) {
-          w.uint32(18)
-          w.bytes(obj.to)
-        }
-
-        if ((obj.limit != null && obj.limit !== 0)) {
-          w.uint32(24)
-          w.uint32(obj.limit)
-        }
-
-        if ((obj.keysOnly != null && obj.keysOnly !== false)) {
-          w.uint32(32)
-          w.bool(obj.keysOnly)
-        }
-
-        if ((obj.reverse != null && obj.reverse !== false)) {
-          w.uint32(40)
-          w.bool(obj.reverse)
-        }
-
-        if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
-          w.uint32(48)
-          Consistency.codec().encode(obj.consistency, w)
-        }
-
-        if (obj.maxAgeMs != null) {
-          w.uint32(56)
-          w.uint32(obj.maxAgeMs)
-        }
-
-        if (obj.ttls != null) {
-          w.uint32(64)
-          w.bool(obj.ttls)
-        }
-
-        if (obj.view != null) {
-          w.uint32(74)
-          w.string(obj.view)
-        }
-
-        if (obj.keepsView != null) {
-          w.uint32(80)
-          w.bool(obj.keepsView)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          from: noBytes,
-          limit: 0,
-          keysOnly: false,
-          reverse: false,
-          consistency: Consistency.LINEARIZABLE
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.from = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.to = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.limit = reader.uint32()
-              break
-            }
-            case 4: {
-              obj.keysOnly = reader.bool()
-              break
-            }
-            case 5: {
-              obj.reverse = reader.bool()
-              break
-            }
-            case 6: {
-              obj.consistency = Consistency.codec().decode(reader)
-              break
-            }
-            case 7: {
-              obj.maxAgeMs = reader.uint32()
-              break
-            }
-            case 8: {
-              obj.ttls = reader.bool()
-              break
-            }
-            case 9: {
-              obj.view = reader.string()
-              break
-            }
-            case 10: {
-              obj.keepsView = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Scan>, w: FrameWriter): void {
+    if ((obj.from != null && obj.from.byteLength > 0)) {
+      w.bytes(10, obj.from)
     }
 
-    return _codec
+    if (obj.to != null) {
+      w.bytes(18, obj.to)
+    }
+
+    if ((obj.limit != null && obj.limit !== 0)) {
+      w.varint(24, obj.limit >>> 0)
+    }
+
+    if ((obj.keysOnly != null && obj.keysOnly !== false)) {
+      w.varint(32, obj.keysOnly ? 1 : 0)
+    }
+
+    if ((obj.reverse != null && obj.reverse !== false)) {
+      w.varint(40, obj.reverse ? 1 : 0)
+    }
+
+    if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
+      w.varint(48, mapEnum(__ConsistencyValues, obj.consistency))
+    }
+
+    if (obj.maxAgeMs != null) {
+      w.varint(56, obj.maxAgeMs >>> 0)
+    }
+
+    if (obj.ttls != null) {
+      w.varint(64, obj.ttls ? 1 : 0)
+    }
+
+    if (obj.view != null) {
+      w.string(74, obj.view)
+    }
+
+    if (obj.keepsView != null) {
+      w.varint(80, obj.keepsView ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Scan>['limits']): Scan {
+    const obj: any = {
+      from: noBytes,
+      limit: 0,
+      keysOnly: false,
+      reverse: false,
+      consistency: Consistency.LINEARIZABLE
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.from = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.to = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.limit = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 4: {
+          obj.keysOnly = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 5: {
+          obj.reverse = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 6: {
+          obj.consistency = mapEnum(__ConsistencyValues, (reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 7: {
+          obj.maxAgeMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 8: {
+          obj.ttls = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 9: {
+          obj.view = reader.string()
+          break
+        }
+        case 10: {
+          obj.keepsView = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Scan>): Uint8Array {
-    return encodeMessage(obj, Scan.codec())
+    return encodeFrame(Scan, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Scan>): Scan {
-    return decodeMessage(buf, Scan.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Scan>): Scan {
+    return Scan.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3810,105 +2756,74 @@ export interface RowList {
 }
 
 export namespace RowList {
-  let _codec: Codec<RowList>
-
-  export const codec = (): Codec<RowList> => {
-    if (_codec == null) {
-      _codec = message<RowList>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.rows != null && obj.rows.length > 0) {
-          for (const value of obj.rows) {
-            w.uint32(10)
-            Row.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.more != null && obj.more !== false)) {
-          w.uint32(16)
-          w.bool(obj.more)
-        }
-
-        if (obj.freshness != null) {
-          w.uint32(26)
-          Freshness.codec().encode(obj.freshness, w)
-        }
-
-        if (obj.ttls != null) {
-          w.uint32(32)
-          w.bool(obj.ttls)
-        }
-
-        if (obj.view != null) {
-          w.uint32(42)
-          w.string(obj.view)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          rows: [],
-          more: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.rows != null && obj.rows.length === opts.limits.rows) {
-                throw new MaxLengthError('Decode error - repeated field "rows" had too many elements')
-              }
-
-              obj.rows.push(Row.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.rows$
-              }))
-              break
-            }
-            case 2: {
-              obj.more = reader.bool()
-              break
-            }
-            case 3: {
-              obj.freshness = Freshness.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.freshness
-              })
-              break
-            }
-            case 4: {
-              obj.ttls = reader.bool()
-              break
-            }
-            case 5: {
-              obj.view = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<RowList>, w: FrameWriter): void {
+    if (obj.rows != null && obj.rows.length > 0) {
+      for (const value of obj.rows) {
+        w.message(10, Row, value)
+      }
     }
 
-    return _codec
+    if ((obj.more != null && obj.more !== false)) {
+      w.varint(16, obj.more ? 1 : 0)
+    }
+
+    if (obj.freshness != null) {
+      w.message(26, Freshness, obj.freshness)
+    }
+
+    if (obj.ttls != null) {
+      w.varint(32, obj.ttls ? 1 : 0)
+    }
+
+    if (obj.view != null) {
+      w.string(42, obj.view)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RowList>['limits']): RowList {
+    const obj: any = {
+      rows: [],
+      more: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.rows != null && obj.rows.length === limits.rows) {
+            throw new RangeError('Decode error - repeated field "rows" had too many elements')
+          }
+
+          obj.rows.push(Row.read(reader, reader.enter(), limits?.rows$))
+          break
+        }
+        case 2: {
+          obj.more = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          break
+        }
+        case 4: {
+          obj.ttls = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 5: {
+          obj.view = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<RowList>): Uint8Array {
-    return encodeMessage(obj, RowList.codec())
+    return encodeFrame(RowList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<RowList>): RowList {
-    return decodeMessage(buf, RowList.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<RowList>): RowList {
+    return RowList.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -3922,107 +2837,79 @@ export interface Changes {
 }
 
 export namespace Changes {
-  let _codec: Codec<Changes>
-
-  export const codec = (): Codec<Changes> => {
-    if (_codec == null) {
-      _codec = message<Changes>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.from != null && obj.from.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.from)
-        }
-
-        if (obj.to != null) {
-          w.uint32(18)
-          w.bytes(obj.to)
-        }
-
-        if ((obj.revision != null && obj.revision !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.revision)
-        }
-
-        if ((obj.skip != null && obj.skip !== 0)) {
-          w.uint32(32)
-          w.uint32(obj.skip)
-        }
-
-        if ((obj.waitMs != null && obj.waitMs !== 0)) {
-          w.uint32(40)
-          w.uint32(obj.waitMs)
-        }
-
-        if ((obj.maxBytes != null && obj.maxBytes !== 0)) {
-          w.uint32(48)
-          w.uint32(obj.maxBytes)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          from: noBytes,
-          revision: 0,
-          skip: 0,
-          waitMs: 0,
-          maxBytes: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.from = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.to = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.skip = reader.uint32()
-              break
-            }
-            case 5: {
-              obj.waitMs = reader.uint32()
-              break
-            }
-            case 6: {
-              obj.maxBytes = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Changes>, w: FrameWriter): void {
+    if ((obj.from != null && obj.from.byteLength > 0)) {
+      w.bytes(10, obj.from)
     }
 
-    return _codec
+    if (obj.to != null) {
+      w.bytes(18, obj.to)
+    }
+
+    if ((obj.revision != null && obj.revision !== 0)) {
+      w.varint(24, obj.revision)
+    }
+
+    if ((obj.skip != null && obj.skip !== 0)) {
+      w.varint(32, obj.skip >>> 0)
+    }
+
+    if ((obj.waitMs != null && obj.waitMs !== 0)) {
+      w.varint(40, obj.waitMs >>> 0)
+    }
+
+    if ((obj.maxBytes != null && obj.maxBytes !== 0)) {
+      w.varint(48, obj.maxBytes >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Changes>['limits']): Changes {
+    const obj: any = {
+      from: noBytes,
+      revision: 0,
+      skip: 0,
+      waitMs: 0,
+      maxBytes: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.from = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.to = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.skip = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 5: {
+          obj.waitMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 6: {
+          obj.maxBytes = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Changes>): Uint8Array {
-    return encodeMessage(obj, Changes.codec())
+    return encodeFrame(Changes, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Changes>): Changes {
-    return decodeMessage(buf, Changes.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Changes>): Changes {
+    return Changes.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4034,95 +2921,67 @@ export interface ChangeList {
 }
 
 export namespace ChangeList {
-  let _codec: Codec<ChangeList>
-
-  export const codec = (): Codec<ChangeList> => {
-    if (_codec == null) {
-      _codec = message<ChangeList>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.changes != null && obj.changes.length > 0) {
-          for (const value of obj.changes) {
-            w.uint32(10)
-            RowChange.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.next != null && obj.next !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.next)
-        }
-
-        if ((obj.nextSkip != null && obj.nextSkip !== 0)) {
-          w.uint32(24)
-          w.uint32(obj.nextSkip)
-        }
-
-        if (obj.compacted != null) {
-          w.uint32(32)
-          w.uint64Number(obj.compacted)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          changes: [],
-          next: 0,
-          nextSkip: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.changes != null && obj.changes.length === opts.limits.changes) {
-                throw new MaxLengthError('Decode error - repeated field "changes" had too many elements')
-              }
-
-              obj.changes.push(RowChange.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changes$
-              }))
-              break
-            }
-            case 2: {
-              obj.next = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.nextSkip = reader.uint32()
-              break
-            }
-            case 4: {
-              obj.compacted = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ChangeList>, w: FrameWriter): void {
+    if (obj.changes != null && obj.changes.length > 0) {
+      for (const value of obj.changes) {
+        w.message(10, RowChange, value)
+      }
     }
 
-    return _codec
+    if ((obj.next != null && obj.next !== 0)) {
+      w.varint(16, obj.next)
+    }
+
+    if ((obj.nextSkip != null && obj.nextSkip !== 0)) {
+      w.varint(24, obj.nextSkip >>> 0)
+    }
+
+    if (obj.compacted != null) {
+      w.varint(32, obj.compacted)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ChangeList>['limits']): ChangeList {
+    const obj: any = {
+      changes: [],
+      next: 0,
+      nextSkip: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.changes != null && obj.changes.length === limits.changes) {
+            throw new RangeError('Decode error - repeated field "changes" had too many elements')
+          }
+
+          obj.changes.push(RowChange.read(reader, reader.enter(), limits?.changes$))
+          break
+        }
+        case 2: {
+          obj.next = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.nextSkip = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 4: {
+          obj.compacted = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ChangeList>): Uint8Array {
-    return encodeMessage(obj, ChangeList.codec())
+    return encodeFrame(ChangeList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ChangeList>): ChangeList {
-    return decodeMessage(buf, ChangeList.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ChangeList>): ChangeList {
+    return ChangeList.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4133,79 +2992,52 @@ export interface RowChange {
 }
 
 export namespace RowChange {
-  let _codec: Codec<RowChange>
-
-  export const codec = (): Codec<RowChange> => {
-    if (_codec == null) {
-      _codec = message<RowChange>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.row != null) {
-          w.uint32(10)
-          Row.codec().encode(obj.row, w)
-        }
-
-        if ((obj.deleted != null && obj.deleted.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.deleted)
-        }
-
-        if ((obj.revision != null && obj.revision !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.revision)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          deleted: noBytes,
-          revision: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.row = Row.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.row
-              })
-              break
-            }
-            case 2: {
-              obj.deleted = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<RowChange>, w: FrameWriter): void {
+    if (obj.row != null) {
+      w.message(10, Row, obj.row)
     }
 
-    return _codec
+    if ((obj.deleted != null && obj.deleted.byteLength > 0)) {
+      w.bytes(18, obj.deleted)
+    }
+
+    if ((obj.revision != null && obj.revision !== 0)) {
+      w.varint(24, obj.revision)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RowChange>['limits']): RowChange {
+    const obj: any = {
+      deleted: noBytes,
+      revision: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.row = Row.read(reader, reader.enter(), limits?.row)
+          break
+        }
+        case 2: {
+          obj.deleted = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<RowChange>): Uint8Array {
-    return encodeMessage(obj, RowChange.codec())
+    return encodeFrame(RowChange, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<RowChange>): RowChange {
-    return decodeMessage(buf, RowChange.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<RowChange>): RowChange {
+    return RowChange.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4217,93 +3049,65 @@ export interface KeepAlive {
 }
 
 export namespace KeepAlive {
-  let _codec: Codec<KeepAlive>
-
-  export const codec = (): Codec<KeepAlive> => {
-    if (_codec == null) {
-      _codec = message<KeepAlive>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.leases != null && obj.leases.length > 0) {
-          for (const value of obj.leases) {
-            w.uint32(8)
-            w.uint64Number(value)
-          }
-        }
-
-        if (obj.bare != null) {
-          w.uint32(16)
-          w.bool(obj.bare)
-        }
-
-        if (obj.readAbsorbed != null) {
-          w.uint32(24)
-          w.bool(obj.readAbsorbed)
-        }
-
-        if (obj.claims != null) {
-          w.uint32(34)
-          LeaseClaims.codec().encode(obj.claims, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          leases: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.leases != null && obj.leases.length === opts.limits.leases) {
-                throw new MaxLengthError('Decode error - repeated field "leases" had too many elements')
-              }
-
-              obj.leases.push(reader.uint64Number())
-              break
-            }
-            case 2: {
-              obj.bare = reader.bool()
-              break
-            }
-            case 3: {
-              obj.readAbsorbed = reader.bool()
-              break
-            }
-            case 4: {
-              obj.claims = LeaseClaims.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.claims
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<KeepAlive>, w: FrameWriter): void {
+    if (obj.leases != null && obj.leases.length > 0) {
+      for (const value of obj.leases) {
+        w.varint(8, value)
+      }
     }
 
-    return _codec
+    if (obj.bare != null) {
+      w.varint(16, obj.bare ? 1 : 0)
+    }
+
+    if (obj.readAbsorbed != null) {
+      w.varint(24, obj.readAbsorbed ? 1 : 0)
+    }
+
+    if (obj.claims != null) {
+      w.message(34, LeaseClaims, obj.claims)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<KeepAlive>['limits']): KeepAlive {
+    const obj: any = {
+      leases: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.leases != null && obj.leases.length === limits.leases) {
+            throw new RangeError('Decode error - repeated field "leases" had too many elements')
+          }
+
+          obj.leases.push((reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 2: {
+          obj.bare = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          obj.readAbsorbed = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          obj.claims = LeaseClaims.read(reader, reader.enter(), limits?.claims)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<KeepAlive>): Uint8Array {
-    return encodeMessage(obj, KeepAlive.codec())
+    return encodeFrame(KeepAlive, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KeepAlive>): KeepAlive {
-    return decodeMessage(buf, KeepAlive.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<KeepAlive>): KeepAlive {
+    return KeepAlive.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4313,67 +3117,43 @@ export interface LeaseStatus {
 }
 
 export namespace LeaseStatus {
-  let _codec: Codec<LeaseStatus>
-
-  export const codec = (): Codec<LeaseStatus> => {
-    if (_codec == null) {
-      _codec = message<LeaseStatus>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.lease != null && obj.lease !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.lease)
-        }
-
-        if (obj.claim != null) {
-          w.uint32(18)
-          w.string(obj.claim)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          lease: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.lease = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.claim = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LeaseStatus>, w: FrameWriter): void {
+    if ((obj.lease != null && obj.lease !== 0)) {
+      w.varint(8, obj.lease)
     }
 
-    return _codec
+    if (obj.claim != null) {
+      w.string(18, obj.claim)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseStatus>['limits']): LeaseStatus {
+    const obj: any = {
+      lease: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.lease = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.claim = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LeaseStatus>): Uint8Array {
-    return encodeMessage(obj, LeaseStatus.codec())
+    return encodeFrame(LeaseStatus, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaseStatus>): LeaseStatus {
-    return decodeMessage(buf, LeaseStatus.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseStatus>): LeaseStatus {
+    return LeaseStatus.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4383,68 +3163,44 @@ export interface ListLeases {
 }
 
 export namespace ListLeases {
-  let _codec: Codec<ListLeases>
-
-  export const codec = (): Codec<ListLeases> => {
-    if (_codec == null) {
-      _codec = message<ListLeases>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.after != null && obj.after !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.after)
-        }
-
-        if ((obj.limit != null && obj.limit !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.limit)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          after: 0,
-          limit: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.after = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.limit = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ListLeases>, w: FrameWriter): void {
+    if ((obj.after != null && obj.after !== 0)) {
+      w.varint(8, obj.after)
     }
 
-    return _codec
+    if ((obj.limit != null && obj.limit !== 0)) {
+      w.varint(16, obj.limit >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ListLeases>['limits']): ListLeases {
+    const obj: any = {
+      after: 0,
+      limit: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.after = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.limit = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ListLeases>): Uint8Array {
-    return encodeMessage(obj, ListLeases.codec())
+    return encodeFrame(ListLeases, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ListLeases>): ListLeases {
-    return decodeMessage(buf, ListLeases.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ListLeases>): ListLeases {
+    return ListLeases.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4454,68 +3210,44 @@ export interface Lease {
 }
 
 export namespace Lease {
-  let _codec: Codec<Lease>
-
-  export const codec = (): Codec<Lease> => {
-    if (_codec == null) {
-      _codec = message<Lease>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.id != null && obj.id !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.id)
-        }
-
-        if ((obj.ttlMs != null && obj.ttlMs !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.ttlMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          id: 0,
-          ttlMs: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.ttlMs = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Lease>, w: FrameWriter): void {
+    if ((obj.id != null && obj.id !== 0)) {
+      w.varint(8, obj.id)
     }
 
-    return _codec
+    if ((obj.ttlMs != null && obj.ttlMs !== 0)) {
+      w.varint(16, obj.ttlMs >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Lease>['limits']): Lease {
+    const obj: any = {
+      id: 0,
+      ttlMs: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.ttlMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Lease>): Uint8Array {
-    return encodeMessage(obj, Lease.codec())
+    return encodeFrame(Lease, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Lease>): Lease {
-    return decodeMessage(buf, Lease.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Lease>): Lease {
+    return Lease.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4527,94 +3259,66 @@ export interface LeaseList {
 }
 
 export namespace LeaseList {
-  let _codec: Codec<LeaseList>
-
-  export const codec = (): Codec<LeaseList> => {
-    if (_codec == null) {
-      _codec = message<LeaseList>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.leases != null && obj.leases.length > 0) {
-          for (const value of obj.leases) {
-            w.uint32(10)
-            Lease.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.more != null && obj.more !== false)) {
-          w.uint32(16)
-          w.bool(obj.more)
-        }
-
-        if (obj.absorbedRevision != null) {
-          w.uint32(24)
-          w.uint64Number(obj.absorbedRevision)
-        }
-
-        if (obj.checksAbsorbed != null) {
-          w.uint32(32)
-          w.bool(obj.checksAbsorbed)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          leases: [],
-          more: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.leases != null && obj.leases.length === opts.limits.leases) {
-                throw new MaxLengthError('Decode error - repeated field "leases" had too many elements')
-              }
-
-              obj.leases.push(Lease.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.leases$
-              }))
-              break
-            }
-            case 2: {
-              obj.more = reader.bool()
-              break
-            }
-            case 3: {
-              obj.absorbedRevision = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.checksAbsorbed = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LeaseList>, w: FrameWriter): void {
+    if (obj.leases != null && obj.leases.length > 0) {
+      for (const value of obj.leases) {
+        w.message(10, Lease, value)
+      }
     }
 
-    return _codec
+    if ((obj.more != null && obj.more !== false)) {
+      w.varint(16, obj.more ? 1 : 0)
+    }
+
+    if (obj.absorbedRevision != null) {
+      w.varint(24, obj.absorbedRevision)
+    }
+
+    if (obj.checksAbsorbed != null) {
+      w.varint(32, obj.checksAbsorbed ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseList>['limits']): LeaseList {
+    const obj: any = {
+      leases: [],
+      more: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.leases != null && obj.leases.length === limits.leases) {
+            throw new RangeError('Decode error - repeated field "leases" had too many elements')
+          }
+
+          obj.leases.push(Lease.read(reader, reader.enter(), limits?.leases$))
+          break
+        }
+        case 2: {
+          obj.more = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          obj.absorbedRevision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.checksAbsorbed = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LeaseList>): Uint8Array {
-    return encodeMessage(obj, LeaseList.codec())
+    return encodeFrame(LeaseList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaseList>): LeaseList {
-    return decodeMessage(buf, LeaseList.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseList>): LeaseList {
+    return LeaseList.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4627,102 +3331,75 @@ export interface LeaseState {
 }
 
 export namespace LeaseState {
-  let _codec: Codec<LeaseState>
-
-  export const codec = (): Codec<LeaseState> => {
-    if (_codec == null) {
-      _codec = message<LeaseState>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.ttlMs != null && obj.ttlMs !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.ttlMs)
-        }
-
-        if ((obj.remainingMs != null && obj.remainingMs !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.remainingMs)
-        }
-
-        if (obj.keys != null && obj.keys.length > 0) {
-          for (const value of obj.keys) {
-            w.uint32(26)
-            w.bytes(value)
-          }
-        }
-
-        if (obj.holder != null) {
-          w.uint32(34)
-          w.string(obj.holder)
-        }
-
-        if (obj.hasClaim != null) {
-          w.uint32(40)
-          w.bool(obj.hasClaim)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          ttlMs: 0,
-          remainingMs: 0,
-          keys: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.ttlMs = reader.uint32()
-              break
-            }
-            case 2: {
-              obj.remainingMs = reader.uint32()
-              break
-            }
-            case 3: {
-              if (opts.limits?.keys != null && obj.keys.length === opts.limits.keys) {
-                throw new MaxLengthError('Decode error - repeated field "keys" had too many elements')
-              }
-
-              obj.keys.push(reader.bytes())
-              break
-            }
-            case 4: {
-              obj.holder = reader.string()
-              break
-            }
-            case 5: {
-              obj.hasClaim = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LeaseState>, w: FrameWriter): void {
+    if ((obj.ttlMs != null && obj.ttlMs !== 0)) {
+      w.varint(8, obj.ttlMs >>> 0)
     }
 
-    return _codec
+    if ((obj.remainingMs != null && obj.remainingMs !== 0)) {
+      w.varint(16, obj.remainingMs >>> 0)
+    }
+
+    if (obj.keys != null && obj.keys.length > 0) {
+      for (const value of obj.keys) {
+        w.bytes(26, value)
+      }
+    }
+
+    if (obj.holder != null) {
+      w.string(34, obj.holder)
+    }
+
+    if (obj.hasClaim != null) {
+      w.varint(40, obj.hasClaim ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseState>['limits']): LeaseState {
+    const obj: any = {
+      ttlMs: 0,
+      remainingMs: 0,
+      keys: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.ttlMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.remainingMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          if (limits?.keys != null && obj.keys.length === limits.keys) {
+            throw new RangeError('Decode error - repeated field "keys" had too many elements')
+          }
+
+          obj.keys.push(reader.bytes())
+          break
+        }
+        case 4: {
+          obj.holder = reader.string()
+          break
+        }
+        case 5: {
+          obj.hasClaim = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LeaseState>): Uint8Array {
-    return encodeMessage(obj, LeaseState.codec())
+    return encodeFrame(LeaseState, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaseState>): LeaseState {
-    return decodeMessage(buf, LeaseState.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseState>): LeaseState {
+    return LeaseState.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4732,68 +3409,44 @@ export interface Publish {
 }
 
 export namespace Publish {
-  let _codec: Codec<Publish>
-
-  export const codec = (): Codec<Publish> => {
-    if (_codec == null) {
-      _codec = message<Publish>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.topic != null && obj.topic !== '')) {
-          w.uint32(10)
-          w.string(obj.topic)
-        }
-
-        if ((obj.data != null && obj.data.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.data)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          topic: '',
-          data: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.topic = reader.string()
-              break
-            }
-            case 2: {
-              obj.data = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Publish>, w: FrameWriter): void {
+    if ((obj.topic != null && obj.topic !== '')) {
+      w.string(10, obj.topic)
     }
 
-    return _codec
+    if ((obj.data != null && obj.data.byteLength > 0)) {
+      w.bytes(18, obj.data)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Publish>['limits']): Publish {
+    const obj: any = {
+      topic: '',
+      data: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.topic = reader.string()
+          break
+        }
+        case 2: {
+          obj.data = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Publish>): Uint8Array {
-    return encodeMessage(obj, Publish.codec())
+    return encodeFrame(Publish, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Publish>): Publish {
-    return decodeMessage(buf, Publish.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Publish>): Publish {
+    return Publish.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4802,58 +3455,35 @@ export interface Published {
 }
 
 export namespace Published {
-  let _codec: Codec<Published>
+  export function write (obj: Partial<Published>, w: FrameWriter): void {
+    if ((obj.subscribers != null && obj.subscribers !== 0)) {
+      w.varint(8, obj.subscribers >>> 0)
+    }
+  }
 
-  export const codec = (): Codec<Published> => {
-    if (_codec == null) {
-      _codec = message<Published>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.subscribers != null && obj.subscribers !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.subscribers)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          subscribers: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.subscribers = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Published>['limits']): Published {
+    const obj: any = {
+      subscribers: 0
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.subscribers = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Published>): Uint8Array {
-    return encodeMessage(obj, Published.codec())
+    return encodeFrame(Published, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Published>): Published {
-    return decodeMessage(buf, Published.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Published>): Published {
+    return Published.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4865,88 +3495,62 @@ export interface WaitForItems {
 }
 
 export namespace WaitForItems {
-  let _codec: Codec<WaitForItems>
-
-  export const codec = (): Codec<WaitForItems> => {
-    if (_codec == null) {
-      _codec = message<WaitForItems>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.queue != null && obj.queue !== '')) {
-          w.uint32(10)
-          w.string(obj.queue)
-        }
-
-        if ((obj.limit != null && obj.limit !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.limit)
-        }
-
-        if ((obj.after != null && obj.after !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.after)
-        }
-
-        if ((obj.waitMs != null && obj.waitMs !== 0)) {
-          w.uint32(32)
-          w.uint32(obj.waitMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          queue: '',
-          limit: 0,
-          after: 0,
-          waitMs: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.queue = reader.string()
-              break
-            }
-            case 2: {
-              obj.limit = reader.uint32()
-              break
-            }
-            case 3: {
-              obj.after = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.waitMs = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<WaitForItems>, w: FrameWriter): void {
+    if ((obj.queue != null && obj.queue !== '')) {
+      w.string(10, obj.queue)
     }
 
-    return _codec
+    if ((obj.limit != null && obj.limit !== 0)) {
+      w.varint(16, obj.limit >>> 0)
+    }
+
+    if ((obj.after != null && obj.after !== 0)) {
+      w.varint(24, obj.after)
+    }
+
+    if ((obj.waitMs != null && obj.waitMs !== 0)) {
+      w.varint(32, obj.waitMs >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WaitForItems>['limits']): WaitForItems {
+    const obj: any = {
+      queue: '',
+      limit: 0,
+      after: 0,
+      waitMs: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.queue = reader.string()
+          break
+        }
+        case 2: {
+          obj.limit = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          obj.after = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.waitMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<WaitForItems>): Uint8Array {
-    return encodeMessage(obj, WaitForItems.codec())
+    return encodeFrame(WaitForItems, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WaitForItems>): WaitForItems {
-    return decodeMessage(buf, WaitForItems.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<WaitForItems>): WaitForItems {
+    return WaitForItems.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -4956,68 +3560,44 @@ export interface ItemsAwaited {
 }
 
 export namespace ItemsAwaited {
-  let _codec: Codec<ItemsAwaited>
-
-  export const codec = (): Codec<ItemsAwaited> => {
-    if (_codec == null) {
-      _codec = message<ItemsAwaited>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.take != null && obj.take !== false)) {
-          w.uint32(8)
-          w.bool(obj.take)
-        }
-
-        if ((obj.declined != null && obj.declined !== false)) {
-          w.uint32(16)
-          w.bool(obj.declined)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          take: false,
-          declined: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.take = reader.bool()
-              break
-            }
-            case 2: {
-              obj.declined = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ItemsAwaited>, w: FrameWriter): void {
+    if ((obj.take != null && obj.take !== false)) {
+      w.varint(8, obj.take ? 1 : 0)
     }
 
-    return _codec
+    if ((obj.declined != null && obj.declined !== false)) {
+      w.varint(16, obj.declined ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ItemsAwaited>['limits']): ItemsAwaited {
+    const obj: any = {
+      take: false,
+      declined: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.take = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 2: {
+          obj.declined = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ItemsAwaited>): Uint8Array {
-    return encodeMessage(obj, ItemsAwaited.codec())
+    return encodeFrame(ItemsAwaited, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ItemsAwaited>): ItemsAwaited {
-    return decodeMessage(buf, ItemsAwaited.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ItemsAwaited>): ItemsAwaited {
+    return ItemsAwaited.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5026,58 +3606,35 @@ export interface ReadUnattended {
 }
 
 export namespace ReadUnattended {
-  let _codec: Codec<ReadUnattended>
+  export function write (obj: Partial<ReadUnattended>, w: FrameWriter): void {
+    if ((obj.queue != null && obj.queue !== '')) {
+      w.string(10, obj.queue)
+    }
+  }
 
-  export const codec = (): Codec<ReadUnattended> => {
-    if (_codec == null) {
-      _codec = message<ReadUnattended>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.queue != null && obj.queue !== '')) {
-          w.uint32(10)
-          w.string(obj.queue)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          queue: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.queue = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadUnattended>['limits']): ReadUnattended {
+    const obj: any = {
+      queue: ''
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.queue = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ReadUnattended>): Uint8Array {
-    return encodeMessage(obj, ReadUnattended.codec())
+    return encodeFrame(ReadUnattended, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadUnattended>): ReadUnattended {
-    return decodeMessage(buf, ReadUnattended.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadUnattended>): ReadUnattended {
+    return ReadUnattended.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5087,68 +3644,44 @@ export interface Unattended {
 }
 
 export namespace Unattended {
-  let _codec: Codec<Unattended>
-
-  export const codec = (): Codec<Unattended> => {
-    if (_codec == null) {
-      _codec = message<Unattended>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.ms != null && obj.ms !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.ms)
-        }
-
-        if ((obj.oldestReadyMs != null && obj.oldestReadyMs !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.oldestReadyMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          ms: 0,
-          oldestReadyMs: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.ms = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.oldestReadyMs = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Unattended>, w: FrameWriter): void {
+    if ((obj.ms != null && obj.ms !== 0)) {
+      w.varint(8, obj.ms)
     }
 
-    return _codec
+    if ((obj.oldestReadyMs != null && obj.oldestReadyMs !== 0)) {
+      w.varint(16, obj.oldestReadyMs)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Unattended>['limits']): Unattended {
+    const obj: any = {
+      ms: 0,
+      oldestReadyMs: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.ms = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.oldestReadyMs = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Unattended>): Uint8Array {
-    return encodeMessage(obj, Unattended.codec())
+    return encodeFrame(Unattended, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Unattended>): Unattended {
-    return decodeMessage(buf, Unattended.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Unattended>): Unattended {
+    return Unattended.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5157,58 +3690,35 @@ export interface ListBacklogs {
 }
 
 export namespace ListBacklogs {
-  let _codec: Codec<ListBacklogs>
+  export function write (obj: Partial<ListBacklogs>, w: FrameWriter): void {
+    if ((obj.limit != null && obj.limit !== 0)) {
+      w.varint(8, obj.limit >>> 0)
+    }
+  }
 
-  export const codec = (): Codec<ListBacklogs> => {
-    if (_codec == null) {
-      _codec = message<ListBacklogs>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.limit != null && obj.limit !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.limit)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          limit: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.limit = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ListBacklogs>['limits']): ListBacklogs {
+    const obj: any = {
+      limit: 0
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.limit = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ListBacklogs>): Uint8Array {
-    return encodeMessage(obj, ListBacklogs.codec())
+    return encodeFrame(ListBacklogs, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ListBacklogs>): ListBacklogs {
-    return decodeMessage(buf, ListBacklogs.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ListBacklogs>): ListBacklogs {
+    return ListBacklogs.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5218,74 +3728,50 @@ export interface BacklogList {
 }
 
 export namespace BacklogList {
-  let _codec: Codec<BacklogList>
-
-  export const codec = (): Codec<BacklogList> => {
-    if (_codec == null) {
-      _codec = message<BacklogList>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.queues != null && obj.queues.length > 0) {
-          for (const value of obj.queues) {
-            w.uint32(10)
-            w.string(value)
-          }
-        }
-
-        if ((obj.more != null && obj.more !== false)) {
-          w.uint32(16)
-          w.bool(obj.more)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          queues: [],
-          more: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.queues != null && obj.queues.length === opts.limits.queues) {
-                throw new MaxLengthError('Decode error - repeated field "queues" had too many elements')
-              }
-
-              obj.queues.push(reader.string())
-              break
-            }
-            case 2: {
-              obj.more = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<BacklogList>, w: FrameWriter): void {
+    if (obj.queues != null && obj.queues.length > 0) {
+      for (const value of obj.queues) {
+        w.string(10, value)
+      }
     }
 
-    return _codec
+    if ((obj.more != null && obj.more !== false)) {
+      w.varint(16, obj.more ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BacklogList>['limits']): BacklogList {
+    const obj: any = {
+      queues: [],
+      more: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.queues != null && obj.queues.length === limits.queues) {
+            throw new RangeError('Decode error - repeated field "queues" had too many elements')
+          }
+
+          obj.queues.push(reader.string())
+          break
+        }
+        case 2: {
+          obj.more = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<BacklogList>): Uint8Array {
-    return encodeMessage(obj, BacklogList.codec())
+    return encodeFrame(BacklogList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BacklogList>): BacklogList {
-    return decodeMessage(buf, BacklogList.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<BacklogList>): BacklogList {
+    return BacklogList.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5295,68 +3781,44 @@ export interface CountTickets {
 }
 
 export namespace CountTickets {
-  let _codec: Codec<CountTickets>
-
-  export const codec = (): Codec<CountTickets> => {
-    if (_codec == null) {
-      _codec = message<CountTickets>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.semaphore != null && obj.semaphore !== '')) {
-          w.uint32(10)
-          w.string(obj.semaphore)
-        }
-
-        if ((obj.permits != null && obj.permits !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.permits)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          semaphore: '',
-          permits: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.semaphore = reader.string()
-              break
-            }
-            case 2: {
-              obj.permits = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<CountTickets>, w: FrameWriter): void {
+    if ((obj.semaphore != null && obj.semaphore !== '')) {
+      w.string(10, obj.semaphore)
     }
 
-    return _codec
+    if ((obj.permits != null && obj.permits !== 0)) {
+      w.varint(16, obj.permits >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CountTickets>['limits']): CountTickets {
+    const obj: any = {
+      semaphore: '',
+      permits: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.semaphore = reader.string()
+          break
+        }
+        case 2: {
+          obj.permits = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<CountTickets>): Uint8Array {
-    return encodeMessage(obj, CountTickets.codec())
+    return encodeFrame(CountTickets, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CountTickets>): CountTickets {
-    return decodeMessage(buf, CountTickets.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<CountTickets>): CountTickets {
+    return CountTickets.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5367,78 +3829,53 @@ export interface TicketCount {
 }
 
 export namespace TicketCount {
-  let _codec: Codec<TicketCount>
-
-  export const codec = (): Codec<TicketCount> => {
-    if (_codec == null) {
-      _codec = message<TicketCount>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.revision != null && obj.revision !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.revision)
-        }
-
-        if ((obj.count != null && obj.count !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.count)
-        }
-
-        if ((obj.admittedUpTo != null && obj.admittedUpTo !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.admittedUpTo)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          revision: 0,
-          count: 0,
-          admittedUpTo: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.count = reader.uint32()
-              break
-            }
-            case 3: {
-              obj.admittedUpTo = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<TicketCount>, w: FrameWriter): void {
+    if ((obj.revision != null && obj.revision !== 0)) {
+      w.varint(8, obj.revision)
     }
 
-    return _codec
+    if ((obj.count != null && obj.count !== 0)) {
+      w.varint(16, obj.count >>> 0)
+    }
+
+    if ((obj.admittedUpTo != null && obj.admittedUpTo !== 0)) {
+      w.varint(24, obj.admittedUpTo)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<TicketCount>['limits']): TicketCount {
+    const obj: any = {
+      revision: 0,
+      count: 0,
+      admittedUpTo: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.count = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          obj.admittedUpTo = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<TicketCount>): Uint8Array {
-    return encodeMessage(obj, TicketCount.codec())
+    return encodeFrame(TicketCount, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<TicketCount>): TicketCount {
-    return decodeMessage(buf, TicketCount.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<TicketCount>): TicketCount {
+    return TicketCount.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5451,112 +3888,83 @@ export interface UpdateWaits {
 }
 
 export namespace UpdateWaits {
-  let _codec: Codec<UpdateWaits>
-
-  export const codec = (): Codec<UpdateWaits> => {
-    if (_codec == null) {
-      _codec = message<UpdateWaits>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.set != null && obj.set !== '')) {
-          w.uint32(10)
-          w.string(obj.set)
-        }
-
-        if ((obj.atLeader != null && obj.atLeader !== false)) {
-          w.uint32(16)
-          w.bool(obj.atLeader)
-        }
-
-        if ((obj.sequence != null && obj.sequence !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.sequence)
-        }
-
-        if (obj.add != null && obj.add.length > 0) {
-          for (const value of obj.add) {
-            w.uint32(34)
-            Wait.codec().encode(value, w)
-          }
-        }
-
-        if (obj.cancel != null && obj.cancel.length > 0) {
-          for (const value of obj.cancel) {
-            w.uint32(40)
-            w.uint64Number(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          set: '',
-          atLeader: false,
-          sequence: 0,
-          add: [],
-          cancel: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.set = reader.string()
-              break
-            }
-            case 2: {
-              obj.atLeader = reader.bool()
-              break
-            }
-            case 3: {
-              obj.sequence = reader.uint64Number()
-              break
-            }
-            case 4: {
-              if (opts.limits?.add != null && obj.add.length === opts.limits.add) {
-                throw new MaxLengthError('Decode error - repeated field "add" had too many elements')
-              }
-
-              obj.add.push(Wait.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.add$
-              }))
-              break
-            }
-            case 5: {
-              if (opts.limits?.cancel != null && obj.cancel.length === opts.limits.cancel) {
-                throw new MaxLengthError('Decode error - repeated field "cancel" had too many elements')
-              }
-
-              obj.cancel.push(reader.uint64Number())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<UpdateWaits>, w: FrameWriter): void {
+    if ((obj.set != null && obj.set !== '')) {
+      w.string(10, obj.set)
     }
 
-    return _codec
+    if ((obj.atLeader != null && obj.atLeader !== false)) {
+      w.varint(16, obj.atLeader ? 1 : 0)
+    }
+
+    if ((obj.sequence != null && obj.sequence !== 0)) {
+      w.varint(24, obj.sequence)
+    }
+
+    if (obj.add != null && obj.add.length > 0) {
+      for (const value of obj.add) {
+        w.message(34, Wait, value)
+      }
+    }
+
+    if (obj.cancel != null && obj.cancel.length > 0) {
+      for (const value of obj.cancel) {
+        w.varint(40, value)
+      }
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<UpdateWaits>['limits']): UpdateWaits {
+    const obj: any = {
+      set: '',
+      atLeader: false,
+      sequence: 0,
+      add: [],
+      cancel: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.set = reader.string()
+          break
+        }
+        case 2: {
+          obj.atLeader = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          obj.sequence = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          if (limits?.add != null && obj.add.length === limits.add) {
+            throw new RangeError('Decode error - repeated field "add" had too many elements')
+          }
+
+          obj.add.push(Wait.read(reader, reader.enter(), limits?.add$))
+          break
+        }
+        case 5: {
+          if (limits?.cancel != null && obj.cancel.length === limits.cancel) {
+            throw new RangeError('Decode error - repeated field "cancel" had too many elements')
+          }
+
+          obj.cancel.push((reader.varint ?? reader.wrongType()))
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<UpdateWaits>): Uint8Array {
-    return encodeMessage(obj, UpdateWaits.codec())
+    return encodeFrame(UpdateWaits, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<UpdateWaits>): UpdateWaits {
-    return decodeMessage(buf, UpdateWaits.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<UpdateWaits>): UpdateWaits {
+    return UpdateWaits.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5568,91 +3976,59 @@ export interface Wait {
 }
 
 export namespace Wait {
-  let _codec: Codec<Wait>
-
-  export const codec = (): Codec<Wait> => {
-    if (_codec == null) {
-      _codec = message<Wait>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.id != null && obj.id !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.id)
-        }
-
-        if (obj.changes != null) {
-          w.uint32(18)
-          Changes.codec().encode(obj.changes, w)
-        }
-
-        if (obj.listen != null) {
-          w.uint32(26)
-          Listen.codec().encode(obj.listen, w)
-        }
-
-        if (obj.waitForItems != null) {
-          w.uint32(34)
-          WaitForItems.codec().encode(obj.waitForItems, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          id: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.changes = Changes.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changes
-              })
-              break
-            }
-            case 3: {
-              obj.listen = Listen.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.listen
-              })
-              break
-            }
-            case 4: {
-              obj.waitForItems = WaitForItems.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.waitForItems
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Wait>, w: FrameWriter): void {
+    if ((obj.id != null && obj.id !== 0)) {
+      w.varint(8, obj.id)
     }
 
-    return _codec
+    if (obj.changes != null) {
+      w.message(18, Changes, obj.changes)
+    }
+
+    if (obj.listen != null) {
+      w.message(26, Listen, obj.listen)
+    }
+
+    if (obj.waitForItems != null) {
+      w.message(34, WaitForItems, obj.waitForItems)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Wait>['limits']): Wait {
+    const obj: any = {
+      id: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.changes = Changes.read(reader, reader.enter(), limits?.changes)
+          break
+        }
+        case 3: {
+          obj.listen = Listen.read(reader, reader.enter(), limits?.listen)
+          break
+        }
+        case 4: {
+          obj.waitForItems = WaitForItems.read(reader, reader.enter(), limits?.waitForItems)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Wait>): Uint8Array {
-    return encodeMessage(obj, Wait.codec())
+    return encodeFrame(Wait, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Wait>): Wait {
-    return decodeMessage(buf, Wait.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Wait>): Wait {
+    return Wait.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5665,98 +4041,71 @@ export interface PollWaits {
 }
 
 export namespace PollWaits {
-  let _codec: Codec<PollWaits>
-
-  export const codec = (): Codec<PollWaits> => {
-    if (_codec == null) {
-      _codec = message<PollWaits>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.set != null && obj.set !== '')) {
-          w.uint32(10)
-          w.string(obj.set)
-        }
-
-        if ((obj.atLeader != null && obj.atLeader !== false)) {
-          w.uint32(16)
-          w.bool(obj.atLeader)
-        }
-
-        if ((obj.sequence != null && obj.sequence !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.sequence)
-        }
-
-        if ((obj.waitMs != null && obj.waitMs !== 0)) {
-          w.uint32(32)
-          w.uint32(obj.waitMs)
-        }
-
-        if ((obj.updates != null && obj.updates !== 0)) {
-          w.uint32(40)
-          w.uint64Number(obj.updates)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          set: '',
-          atLeader: false,
-          sequence: 0,
-          waitMs: 0,
-          updates: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.set = reader.string()
-              break
-            }
-            case 2: {
-              obj.atLeader = reader.bool()
-              break
-            }
-            case 3: {
-              obj.sequence = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.waitMs = reader.uint32()
-              break
-            }
-            case 5: {
-              obj.updates = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<PollWaits>, w: FrameWriter): void {
+    if ((obj.set != null && obj.set !== '')) {
+      w.string(10, obj.set)
     }
 
-    return _codec
+    if ((obj.atLeader != null && obj.atLeader !== false)) {
+      w.varint(16, obj.atLeader ? 1 : 0)
+    }
+
+    if ((obj.sequence != null && obj.sequence !== 0)) {
+      w.varint(24, obj.sequence)
+    }
+
+    if ((obj.waitMs != null && obj.waitMs !== 0)) {
+      w.varint(32, obj.waitMs >>> 0)
+    }
+
+    if ((obj.updates != null && obj.updates !== 0)) {
+      w.varint(40, obj.updates)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PollWaits>['limits']): PollWaits {
+    const obj: any = {
+      set: '',
+      atLeader: false,
+      sequence: 0,
+      waitMs: 0,
+      updates: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.set = reader.string()
+          break
+        }
+        case 2: {
+          obj.atLeader = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          obj.sequence = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.waitMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 5: {
+          obj.updates = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<PollWaits>): Uint8Array {
-    return encodeMessage(obj, PollWaits.codec())
+    return encodeFrame(PollWaits, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PollWaits>): PollWaits {
-    return decodeMessage(buf, PollWaits.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<PollWaits>): PollWaits {
+    return PollWaits.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5767,87 +4116,58 @@ export interface WaitAnswers {
 }
 
 export namespace WaitAnswers {
-  let _codec: Codec<WaitAnswers>
-
-  export const codec = (): Codec<WaitAnswers> => {
-    if (_codec == null) {
-      _codec = message<WaitAnswers>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.answers != null && obj.answers.length > 0) {
-          for (const value of obj.answers) {
-            w.uint32(10)
-            WaitAnswer.codec().encode(value, w)
-          }
-        }
-
-        if (obj.quiet != null) {
-          w.uint32(18)
-          QuietMark.codec().encode(obj.quiet, w)
-        }
-
-        if ((obj.isLost != null && obj.isLost !== false)) {
-          w.uint32(24)
-          w.bool(obj.isLost)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          answers: [],
-          isLost: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.answers != null && obj.answers.length === opts.limits.answers) {
-                throw new MaxLengthError('Decode error - repeated field "answers" had too many elements')
-              }
-
-              obj.answers.push(WaitAnswer.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.answers$
-              }))
-              break
-            }
-            case 2: {
-              obj.quiet = QuietMark.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.quiet
-              })
-              break
-            }
-            case 3: {
-              obj.isLost = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<WaitAnswers>, w: FrameWriter): void {
+    if (obj.answers != null && obj.answers.length > 0) {
+      for (const value of obj.answers) {
+        w.message(10, WaitAnswer, value)
+      }
     }
 
-    return _codec
+    if (obj.quiet != null) {
+      w.message(18, QuietMark, obj.quiet)
+    }
+
+    if ((obj.isLost != null && obj.isLost !== false)) {
+      w.varint(24, obj.isLost ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WaitAnswers>['limits']): WaitAnswers {
+    const obj: any = {
+      answers: [],
+      isLost: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.answers != null && obj.answers.length === limits.answers) {
+            throw new RangeError('Decode error - repeated field "answers" had too many elements')
+          }
+
+          obj.answers.push(WaitAnswer.read(reader, reader.enter(), limits?.answers$))
+          break
+        }
+        case 2: {
+          obj.quiet = QuietMark.read(reader, reader.enter(), limits?.quiet)
+          break
+        }
+        case 3: {
+          obj.isLost = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<WaitAnswers>): Uint8Array {
-    return encodeMessage(obj, WaitAnswers.codec())
+    return encodeFrame(WaitAnswers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WaitAnswers>): WaitAnswers {
-    return decodeMessage(buf, WaitAnswers.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<WaitAnswers>): WaitAnswers {
+    return WaitAnswers.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5860,102 +4180,67 @@ export interface WaitAnswer {
 }
 
 export namespace WaitAnswer {
-  let _codec: Codec<WaitAnswer>
-
-  export const codec = (): Codec<WaitAnswer> => {
-    if (_codec == null) {
-      _codec = message<WaitAnswer>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.id != null && obj.id !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.id)
-        }
-
-        if (obj.failure != null) {
-          w.uint32(18)
-          Failure.codec().encode(obj.failure, w)
-        }
-
-        if (obj.changeList != null) {
-          w.uint32(26)
-          ChangeList.codec().encode(obj.changeList, w)
-        }
-
-        if (obj.messageList != null) {
-          w.uint32(34)
-          TopicMessageList.codec().encode(obj.messageList, w)
-        }
-
-        if (obj.itemsAwaited != null) {
-          w.uint32(42)
-          ItemsAwaited.codec().encode(obj.itemsAwaited, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          id: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.failure = Failure.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.failure
-              })
-              break
-            }
-            case 3: {
-              obj.changeList = ChangeList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changeList
-              })
-              break
-            }
-            case 4: {
-              obj.messageList = TopicMessageList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.messageList
-              })
-              break
-            }
-            case 5: {
-              obj.itemsAwaited = ItemsAwaited.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.itemsAwaited
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<WaitAnswer>, w: FrameWriter): void {
+    if ((obj.id != null && obj.id !== 0)) {
+      w.varint(8, obj.id)
     }
 
-    return _codec
+    if (obj.failure != null) {
+      w.message(18, Failure, obj.failure)
+    }
+
+    if (obj.changeList != null) {
+      w.message(26, ChangeList, obj.changeList)
+    }
+
+    if (obj.messageList != null) {
+      w.message(34, TopicMessageList, obj.messageList)
+    }
+
+    if (obj.itemsAwaited != null) {
+      w.message(42, ItemsAwaited, obj.itemsAwaited)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WaitAnswer>['limits']): WaitAnswer {
+    const obj: any = {
+      id: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          break
+        }
+        case 3: {
+          obj.changeList = ChangeList.read(reader, reader.enter(), limits?.changeList)
+          break
+        }
+        case 4: {
+          obj.messageList = TopicMessageList.read(reader, reader.enter(), limits?.messageList)
+          break
+        }
+        case 5: {
+          obj.itemsAwaited = ItemsAwaited.read(reader, reader.enter(), limits?.itemsAwaited)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<WaitAnswer>): Uint8Array {
-    return encodeMessage(obj, WaitAnswer.codec())
+    return encodeFrame(WaitAnswer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WaitAnswer>): WaitAnswer {
-    return decodeMessage(buf, WaitAnswer.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<WaitAnswer>): WaitAnswer {
+    return WaitAnswer.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -5965,68 +4250,44 @@ export interface QuietMark {
 }
 
 export namespace QuietMark {
-  let _codec: Codec<QuietMark>
-
-  export const codec = (): Codec<QuietMark> => {
-    if (_codec == null) {
-      _codec = message<QuietMark>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.lastId != null && obj.lastId !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.lastId)
-        }
-
-        if ((obj.revision != null && obj.revision !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.revision)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          lastId: 0,
-          revision: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.lastId = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<QuietMark>, w: FrameWriter): void {
+    if ((obj.lastId != null && obj.lastId !== 0)) {
+      w.varint(8, obj.lastId)
     }
 
-    return _codec
+    if ((obj.revision != null && obj.revision !== 0)) {
+      w.varint(16, obj.revision)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<QuietMark>['limits']): QuietMark {
+    const obj: any = {
+      lastId: 0,
+      revision: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.lastId = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<QuietMark>): Uint8Array {
-    return encodeMessage(obj, QuietMark.codec())
+    return encodeFrame(QuietMark, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<QuietMark>): QuietMark {
-    return decodeMessage(buf, QuietMark.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<QuietMark>): QuietMark {
+    return QuietMark.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6038,88 +4299,62 @@ export interface Listen {
 }
 
 export namespace Listen {
-  let _codec: Codec<Listen>
-
-  export const codec = (): Codec<Listen> => {
-    if (_codec == null) {
-      _codec = message<Listen>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.topic != null && obj.topic !== '')) {
-          w.uint32(10)
-          w.string(obj.topic)
-        }
-
-        if ((obj.epoch != null && obj.epoch !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.epoch)
-        }
-
-        if ((obj.position != null && obj.position !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.position)
-        }
-
-        if ((obj.waitMs != null && obj.waitMs !== 0)) {
-          w.uint32(32)
-          w.uint32(obj.waitMs)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          topic: '',
-          epoch: 0,
-          position: 0,
-          waitMs: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.topic = reader.string()
-              break
-            }
-            case 2: {
-              obj.epoch = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.position = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.waitMs = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Listen>, w: FrameWriter): void {
+    if ((obj.topic != null && obj.topic !== '')) {
+      w.string(10, obj.topic)
     }
 
-    return _codec
+    if ((obj.epoch != null && obj.epoch !== 0)) {
+      w.varint(16, obj.epoch)
+    }
+
+    if ((obj.position != null && obj.position !== 0)) {
+      w.varint(24, obj.position)
+    }
+
+    if ((obj.waitMs != null && obj.waitMs !== 0)) {
+      w.varint(32, obj.waitMs >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Listen>['limits']): Listen {
+    const obj: any = {
+      topic: '',
+      epoch: 0,
+      position: 0,
+      waitMs: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.topic = reader.string()
+          break
+        }
+        case 2: {
+          obj.epoch = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.position = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.waitMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Listen>): Uint8Array {
-    return encodeMessage(obj, Listen.codec())
+    return encodeFrame(Listen, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Listen>): Listen {
-    return decodeMessage(buf, Listen.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Listen>): Listen {
+    return Listen.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6131,96 +4366,68 @@ export interface TopicMessageList {
 }
 
 export namespace TopicMessageList {
-  let _codec: Codec<TopicMessageList>
-
-  export const codec = (): Codec<TopicMessageList> => {
-    if (_codec == null) {
-      _codec = message<TopicMessageList>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.messages != null && obj.messages.length > 0) {
-          for (const value of obj.messages) {
-            w.uint32(10)
-            TopicMessage.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.epoch != null && obj.epoch !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.epoch)
-        }
-
-        if ((obj.position != null && obj.position !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.position)
-        }
-
-        if ((obj.missed != null && obj.missed !== false)) {
-          w.uint32(32)
-          w.bool(obj.missed)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          messages: [],
-          epoch: 0,
-          position: 0,
-          missed: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.messages != null && obj.messages.length === opts.limits.messages) {
-                throw new MaxLengthError('Decode error - repeated field "messages" had too many elements')
-              }
-
-              obj.messages.push(TopicMessage.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.messages$
-              }))
-              break
-            }
-            case 2: {
-              obj.epoch = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.position = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.missed = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<TopicMessageList>, w: FrameWriter): void {
+    if (obj.messages != null && obj.messages.length > 0) {
+      for (const value of obj.messages) {
+        w.message(10, TopicMessage, value)
+      }
     }
 
-    return _codec
+    if ((obj.epoch != null && obj.epoch !== 0)) {
+      w.varint(16, obj.epoch)
+    }
+
+    if ((obj.position != null && obj.position !== 0)) {
+      w.varint(24, obj.position)
+    }
+
+    if ((obj.missed != null && obj.missed !== false)) {
+      w.varint(32, obj.missed ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<TopicMessageList>['limits']): TopicMessageList {
+    const obj: any = {
+      messages: [],
+      epoch: 0,
+      position: 0,
+      missed: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.messages != null && obj.messages.length === limits.messages) {
+            throw new RangeError('Decode error - repeated field "messages" had too many elements')
+          }
+
+          obj.messages.push(TopicMessage.read(reader, reader.enter(), limits?.messages$))
+          break
+        }
+        case 2: {
+          obj.epoch = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.position = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.missed = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<TopicMessageList>): Uint8Array {
-    return encodeMessage(obj, TopicMessageList.codec())
+    return encodeFrame(TopicMessageList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<TopicMessageList>): TopicMessageList {
-    return decodeMessage(buf, TopicMessageList.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<TopicMessageList>): TopicMessageList {
+    return TopicMessageList.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6230,115 +4437,70 @@ export interface TopicMessage {
 }
 
 export namespace TopicMessage {
-  let _codec: Codec<TopicMessage>
-
-  export const codec = (): Codec<TopicMessage> => {
-    if (_codec == null) {
-      _codec = message<TopicMessage>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.data != null && obj.data.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.data)
-        }
-
-        if ((obj.publisher != null && obj.publisher !== '')) {
-          w.uint32(18)
-          w.string(obj.publisher)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          data: noBytes,
-          publisher: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.data = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.publisher = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<TopicMessage>, w: FrameWriter): void {
+    if ((obj.data != null && obj.data.byteLength > 0)) {
+      w.bytes(10, obj.data)
     }
 
-    return _codec
+    if ((obj.publisher != null && obj.publisher !== '')) {
+      w.string(18, obj.publisher)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<TopicMessage>['limits']): TopicMessage {
+    const obj: any = {
+      data: noBytes,
+      publisher: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.data = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.publisher = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<TopicMessage>): Uint8Array {
-    return encodeMessage(obj, TopicMessage.codec())
+    return encodeFrame(TopicMessage, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<TopicMessage>): TopicMessage {
-    return decodeMessage(buf, TopicMessage.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<TopicMessage>): TopicMessage {
+    return TopicMessage.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface Barrier {}
 
 export namespace Barrier {
-  let _codec: Codec<Barrier>
+  export function write (obj: Partial<Barrier>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<Barrier> => {
-    if (_codec == null) {
-      _codec = message<Barrier>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Barrier>['limits']): Barrier {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Barrier>): Uint8Array {
-    return encodeMessage(obj, Barrier.codec())
+    return encodeFrame(Barrier, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Barrier>): Barrier {
-    return decodeMessage(buf, Barrier.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Barrier>): Barrier {
+    return Barrier.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6350,85 +4512,59 @@ export interface Index {
 }
 
 export namespace Index {
-  let _codec: Codec<Index>
-
-  export const codec = (): Codec<Index> => {
-    if (_codec == null) {
-      _codec = message<Index>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.index)
-        }
-
-        if (obj.revision != null) {
-          w.uint32(16)
-          w.uint64Number(obj.revision)
-        }
-
-        if (obj.admitsAll != null) {
-          w.uint32(24)
-          w.bool(obj.admitsAll)
-        }
-
-        if (obj.bypassesRole != null) {
-          w.uint32(32)
-          w.bool(obj.bypassesRole)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          index: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.admitsAll = reader.bool()
-              break
-            }
-            case 4: {
-              obj.bypassesRole = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Index>, w: FrameWriter): void {
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(8, obj.index)
     }
 
-    return _codec
+    if (obj.revision != null) {
+      w.varint(16, obj.revision)
+    }
+
+    if (obj.admitsAll != null) {
+      w.varint(24, obj.admitsAll ? 1 : 0)
+    }
+
+    if (obj.bypassesRole != null) {
+      w.varint(32, obj.bypassesRole ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Index>['limits']): Index {
+    const obj: any = {
+      index: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.admitsAll = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          obj.bypassesRole = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Index>): Uint8Array {
-    return encodeMessage(obj, Index.codec())
+    return encodeFrame(Index, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Index>): Index {
-    return decodeMessage(buf, Index.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Index>): Index {
+    return Index.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6437,56 +4573,33 @@ export interface Members {
 }
 
 export namespace Members {
-  let _codec: Codec<Members>
+  export function write (obj: Partial<Members>, w: FrameWriter): void {
+    if (obj.name != null) {
+      w.string(10, obj.name)
+    }
+  }
 
-  export const codec = (): Codec<Members> => {
-    if (_codec == null) {
-      _codec = message<Members>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Members>['limits']): Members {
+    const obj: any = {}
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.name = reader.string()
+          break
         }
-
-        if (obj.name != null) {
-          w.uint32(10)
-          w.string(obj.name)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.name = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Members>): Uint8Array {
-    return encodeMessage(obj, Members.codec())
+    return encodeFrame(Members, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Members>): Members {
-    return decodeMessage(buf, Members.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Members>): Members {
+    return Members.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6501,125 +4614,94 @@ export interface MemberList {
 }
 
 export namespace MemberList {
-  let _codec: Codec<MemberList>
-
-  export const codec = (): Codec<MemberList> => {
-    if (_codec == null) {
-      _codec = message<MemberList>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.members != null && obj.members.length > 0) {
-          for (const value of obj.members) {
-            w.uint32(10)
-            Member.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.clusterId)
-        }
-
-        if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.configurationIndex)
-        }
-
-        if (obj.leader != null) {
-          w.uint32(34)
-          w.string(obj.leader)
-        }
-
-        if ((obj.term != null && obj.term !== 0)) {
-          w.uint32(40)
-          w.uint64Number(obj.term)
-        }
-
-        if ((obj.provisional != null && obj.provisional !== false)) {
-          w.uint32(48)
-          w.bool(obj.provisional)
-        }
-
-        if ((obj.pending != null && obj.pending !== false)) {
-          w.uint32(56)
-          w.bool(obj.pending)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          members: [],
-          clusterId: noBytes,
-          configurationIndex: 0,
-          term: 0,
-          provisional: false,
-          pending: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.members != null && obj.members.length === opts.limits.members) {
-                throw new MaxLengthError('Decode error - repeated field "members" had too many elements')
-              }
-
-              obj.members.push(Member.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.members$
-              }))
-              break
-            }
-            case 2: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.configurationIndex = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.leader = reader.string()
-              break
-            }
-            case 5: {
-              obj.term = reader.uint64Number()
-              break
-            }
-            case 6: {
-              obj.provisional = reader.bool()
-              break
-            }
-            case 7: {
-              obj.pending = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<MemberList>, w: FrameWriter): void {
+    if (obj.members != null && obj.members.length > 0) {
+      for (const value of obj.members) {
+        w.message(10, Member, value)
+      }
     }
 
-    return _codec
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(18, obj.clusterId)
+    }
+
+    if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
+      w.varint(24, obj.configurationIndex)
+    }
+
+    if (obj.leader != null) {
+      w.string(34, obj.leader)
+    }
+
+    if ((obj.term != null && obj.term !== 0)) {
+      w.varint(40, obj.term)
+    }
+
+    if ((obj.provisional != null && obj.provisional !== false)) {
+      w.varint(48, obj.provisional ? 1 : 0)
+    }
+
+    if ((obj.pending != null && obj.pending !== false)) {
+      w.varint(56, obj.pending ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MemberList>['limits']): MemberList {
+    const obj: any = {
+      members: [],
+      clusterId: noBytes,
+      configurationIndex: 0,
+      term: 0,
+      provisional: false,
+      pending: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.members != null && obj.members.length === limits.members) {
+            throw new RangeError('Decode error - repeated field "members" had too many elements')
+          }
+
+          obj.members.push(Member.read(reader, reader.enter(), limits?.members$))
+          break
+        }
+        case 2: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.configurationIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.leader = reader.string()
+          break
+        }
+        case 5: {
+          obj.term = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 6: {
+          obj.provisional = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 7: {
+          obj.pending = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<MemberList>): Uint8Array {
-    return encodeMessage(obj, MemberList.codec())
+    return encodeFrame(MemberList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MemberList>): MemberList {
-    return decodeMessage(buf, MemberList.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<MemberList>): MemberList {
+    return MemberList.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6632,150 +4714,102 @@ export interface Member {
 }
 
 export namespace Member {
-  let _codec: Codec<Member>
-
-  export const codec = (): Codec<Member> => {
-    if (_codec == null) {
-      _codec = message<Member>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(10)
-          w.string(obj.peer)
-        }
-
-        if ((obj.incarnation != null && obj.incarnation !== '')) {
-          w.uint32(18)
-          w.string(obj.incarnation)
-        }
-
-        if ((obj.voter != null && obj.voter !== false)) {
-          w.uint32(24)
-          w.bool(obj.voter)
-        }
-
-        if (obj.addresses != null && obj.addresses.length > 0) {
-          for (const value of obj.addresses) {
-            w.uint32(34)
-            w.string(value)
-          }
-        }
-
-        if (obj.name != null) {
-          w.uint32(42)
-          w.string(obj.name)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peer: '',
-          incarnation: '',
-          voter: false,
-          addresses: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.peer = reader.string()
-              break
-            }
-            case 2: {
-              obj.incarnation = reader.string()
-              break
-            }
-            case 3: {
-              obj.voter = reader.bool()
-              break
-            }
-            case 4: {
-              if (opts.limits?.addresses != null && obj.addresses.length === opts.limits.addresses) {
-                throw new MaxLengthError('Decode error - repeated field "addresses" had too many elements')
-              }
-
-              obj.addresses.push(reader.string())
-              break
-            }
-            case 5: {
-              obj.name = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Member>, w: FrameWriter): void {
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(10, obj.peer)
     }
 
-    return _codec
+    if ((obj.incarnation != null && obj.incarnation !== '')) {
+      w.string(18, obj.incarnation)
+    }
+
+    if ((obj.voter != null && obj.voter !== false)) {
+      w.varint(24, obj.voter ? 1 : 0)
+    }
+
+    if (obj.addresses != null && obj.addresses.length > 0) {
+      for (const value of obj.addresses) {
+        w.string(34, value)
+      }
+    }
+
+    if (obj.name != null) {
+      w.string(42, obj.name)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Member>['limits']): Member {
+    const obj: any = {
+      peer: '',
+      incarnation: '',
+      voter: false,
+      addresses: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.peer = reader.string()
+          break
+        }
+        case 2: {
+          obj.incarnation = reader.string()
+          break
+        }
+        case 3: {
+          obj.voter = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          if (limits?.addresses != null && obj.addresses.length === limits.addresses) {
+            throw new RangeError('Decode error - repeated field "addresses" had too many elements')
+          }
+
+          obj.addresses.push(reader.string())
+          break
+        }
+        case 5: {
+          obj.name = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Member>): Uint8Array {
-    return encodeMessage(obj, Member.codec())
+    return encodeFrame(Member, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Member>): Member {
-    return decodeMessage(buf, Member.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Member>): Member {
+    return Member.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface Stats {}
 
 export namespace Stats {
-  let _codec: Codec<Stats>
+  export function write (obj: Partial<Stats>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<Stats> => {
-    if (_codec == null) {
-      _codec = message<Stats>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Stats>['limits']): Stats {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Stats>): Uint8Array {
-    return encodeMessage(obj, Stats.codec())
+    return encodeFrame(Stats, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Stats>): Stats {
-    return decodeMessage(buf, Stats.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Stats>): Stats {
+    return Stats.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6784,58 +4818,35 @@ export interface StatsJson {
 }
 
 export namespace StatsJson {
-  let _codec: Codec<StatsJson>
+  export function write (obj: Partial<StatsJson>, w: FrameWriter): void {
+    if ((obj.json != null && obj.json !== '')) {
+      w.string(10, obj.json)
+    }
+  }
 
-  export const codec = (): Codec<StatsJson> => {
-    if (_codec == null) {
-      _codec = message<StatsJson>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.json != null && obj.json !== '')) {
-          w.uint32(10)
-          w.string(obj.json)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          json: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.json = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<StatsJson>['limits']): StatsJson {
+    const obj: any = {
+      json: ''
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.json = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<StatsJson>): Uint8Array {
-    return encodeMessage(obj, StatsJson.codec())
+    return encodeFrame(StatsJson, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StatsJson>): StatsJson {
-    return decodeMessage(buf, StatsJson.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<StatsJson>): StatsJson {
+    return StatsJson.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6855,13 +4866,6 @@ enum __ChangeOpValues {
   DEMOTE = 4
 }
 
-export namespace ChangeOp {
-  let _codec
-  export const codec = (): Codec<ChangeOp> => {
-    return _codec ??= enumeration<ChangeOp>(__ChangeOpValues)
-  }
-}
-
 export interface Change {
   op: ChangeOp
   peer: string
@@ -6869,78 +4873,53 @@ export interface Change {
 }
 
 export namespace Change {
-  let _codec: Codec<Change>
-
-  export const codec = (): Codec<Change> => {
-    if (_codec == null) {
-      _codec = message<Change>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.op != null && __ChangeOpValues[obj.op] !== 0) {
-          w.uint32(8)
-          ChangeOp.codec().encode(obj.op, w)
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(18)
-          w.string(obj.peer)
-        }
-
-        if ((obj.incarnation != null && obj.incarnation !== '')) {
-          w.uint32(26)
-          w.string(obj.incarnation)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          op: ChangeOp.ADD_VOTER,
-          peer: '',
-          incarnation: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.op = ChangeOp.codec().decode(reader)
-              break
-            }
-            case 2: {
-              obj.peer = reader.string()
-              break
-            }
-            case 3: {
-              obj.incarnation = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Change>, w: FrameWriter): void {
+    if (obj.op != null && __ChangeOpValues[obj.op] !== 0) {
+      w.varint(8, mapEnum(__ChangeOpValues, obj.op))
     }
 
-    return _codec
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(18, obj.peer)
+    }
+
+    if ((obj.incarnation != null && obj.incarnation !== '')) {
+      w.string(26, obj.incarnation)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Change>['limits']): Change {
+    const obj: any = {
+      op: ChangeOp.ADD_VOTER,
+      peer: '',
+      incarnation: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.op = mapEnum(__ChangeOpValues, (reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 2: {
+          obj.peer = reader.string()
+          break
+        }
+        case 3: {
+          obj.incarnation = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Change>): Uint8Array {
-    return encodeMessage(obj, Change.codec())
+    return encodeFrame(Change, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Change>): Change {
-    return decodeMessage(buf, Change.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Change>): Change {
+    return Change.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -6952,93 +4931,65 @@ export interface ChangeMembers {
 }
 
 export namespace ChangeMembers {
-  let _codec: Codec<ChangeMembers>
-
-  export const codec = (): Codec<ChangeMembers> => {
-    if (_codec == null) {
-      _codec = message<ChangeMembers>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.changes != null && obj.changes.length > 0) {
-          for (const value of obj.changes) {
-            w.uint32(10)
-            Change.codec().encode(value, w)
-          }
-        }
-
-        if (obj.expectedIndex != null) {
-          w.uint32(16)
-          w.uint64Number(obj.expectedIndex)
-        }
-
-        if (obj.force != null) {
-          w.uint32(24)
-          w.bool(obj.force)
-        }
-
-        if (obj.leaving != null) {
-          w.uint32(32)
-          w.bool(obj.leaving)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          changes: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.changes != null && obj.changes.length === opts.limits.changes) {
-                throw new MaxLengthError('Decode error - repeated field "changes" had too many elements')
-              }
-
-              obj.changes.push(Change.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.changes$
-              }))
-              break
-            }
-            case 2: {
-              obj.expectedIndex = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.force = reader.bool()
-              break
-            }
-            case 4: {
-              obj.leaving = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ChangeMembers>, w: FrameWriter): void {
+    if (obj.changes != null && obj.changes.length > 0) {
+      for (const value of obj.changes) {
+        w.message(10, Change, value)
+      }
     }
 
-    return _codec
+    if (obj.expectedIndex != null) {
+      w.varint(16, obj.expectedIndex)
+    }
+
+    if (obj.force != null) {
+      w.varint(24, obj.force ? 1 : 0)
+    }
+
+    if (obj.leaving != null) {
+      w.varint(32, obj.leaving ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ChangeMembers>['limits']): ChangeMembers {
+    const obj: any = {
+      changes: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.changes != null && obj.changes.length === limits.changes) {
+            throw new RangeError('Decode error - repeated field "changes" had too many elements')
+          }
+
+          obj.changes.push(Change.read(reader, reader.enter(), limits?.changes$))
+          break
+        }
+        case 2: {
+          obj.expectedIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.force = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          obj.leaving = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ChangeMembers>): Uint8Array {
-    return encodeMessage(obj, ChangeMembers.codec())
+    return encodeFrame(ChangeMembers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ChangeMembers>): ChangeMembers {
-    return decodeMessage(buf, ChangeMembers.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ChangeMembers>): ChangeMembers {
+    return ChangeMembers.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7056,13 +5007,6 @@ enum __PolicyOpValues {
   CANCEL_MERGE = 3
 }
 
-export namespace PolicyOp {
-  let _codec
-  export const codec = (): Codec<PolicyOp> => {
-    return _codec ??= enumeration<PolicyOp>(__PolicyOpValues)
-  }
-}
-
 export interface ChangePolicy {
   op: PolicyOp
   peer: string
@@ -7073,153 +5017,104 @@ export interface ChangePolicy {
 }
 
 export namespace ChangePolicy {
-  let _codec: Codec<ChangePolicy>
-
-  export const codec = (): Codec<ChangePolicy> => {
-    if (_codec == null) {
-      _codec = message<ChangePolicy>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.op != null && __PolicyOpValues[obj.op] !== 0) {
-          w.uint32(8)
-          PolicyOp.codec().encode(obj.op, w)
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(18)
-          w.string(obj.peer)
-        }
-
-        if ((obj.prefix != null && obj.prefix.byteLength > 0)) {
-          w.uint32(26)
-          w.bytes(obj.prefix)
-        }
-
-        if ((obj.role != null && obj.role !== '')) {
-          w.uint32(34)
-          w.string(obj.role)
-        }
-
-        if (obj.expectedIndex != null) {
-          w.uint32(40)
-          w.uint64Number(obj.expectedIndex)
-        }
-
-        if (obj.clusterId != null) {
-          w.uint32(50)
-          w.string(obj.clusterId)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          op: PolicyOp.AUTHORIZE,
-          peer: '',
-          prefix: noBytes,
-          role: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.op = PolicyOp.codec().decode(reader)
-              break
-            }
-            case 2: {
-              obj.peer = reader.string()
-              break
-            }
-            case 3: {
-              obj.prefix = reader.bytes()
-              break
-            }
-            case 4: {
-              obj.role = reader.string()
-              break
-            }
-            case 5: {
-              obj.expectedIndex = reader.uint64Number()
-              break
-            }
-            case 6: {
-              obj.clusterId = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ChangePolicy>, w: FrameWriter): void {
+    if (obj.op != null && __PolicyOpValues[obj.op] !== 0) {
+      w.varint(8, mapEnum(__PolicyOpValues, obj.op))
     }
 
-    return _codec
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(18, obj.peer)
+    }
+
+    if ((obj.prefix != null && obj.prefix.byteLength > 0)) {
+      w.bytes(26, obj.prefix)
+    }
+
+    if ((obj.role != null && obj.role !== '')) {
+      w.string(34, obj.role)
+    }
+
+    if (obj.expectedIndex != null) {
+      w.varint(40, obj.expectedIndex)
+    }
+
+    if (obj.clusterId != null) {
+      w.string(50, obj.clusterId)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ChangePolicy>['limits']): ChangePolicy {
+    const obj: any = {
+      op: PolicyOp.AUTHORIZE,
+      peer: '',
+      prefix: noBytes,
+      role: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.op = mapEnum(__PolicyOpValues, (reader.varint ?? reader.wrongType()))
+          break
+        }
+        case 2: {
+          obj.peer = reader.string()
+          break
+        }
+        case 3: {
+          obj.prefix = reader.bytes()
+          break
+        }
+        case 4: {
+          obj.role = reader.string()
+          break
+        }
+        case 5: {
+          obj.expectedIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 6: {
+          obj.clusterId = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ChangePolicy>): Uint8Array {
-    return encodeMessage(obj, ChangePolicy.codec())
+    return encodeFrame(ChangePolicy, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ChangePolicy>): ChangePolicy {
-    return decodeMessage(buf, ChangePolicy.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ChangePolicy>): ChangePolicy {
+    return ChangePolicy.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface ReadPolicy {}
 
 export namespace ReadPolicy {
-  let _codec: Codec<ReadPolicy>
+  export function write (obj: Partial<ReadPolicy>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<ReadPolicy> => {
-    if (_codec == null) {
-      _codec = message<ReadPolicy>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadPolicy>['limits']): ReadPolicy {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<ReadPolicy>): Uint8Array {
-    return encodeMessage(obj, ReadPolicy.codec())
+    return encodeFrame(ReadPolicy, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadPolicy>): ReadPolicy {
-    return decodeMessage(buf, ReadPolicy.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadPolicy>): ReadPolicy {
+    return ReadPolicy.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7229,68 +5124,44 @@ export interface PolicyText {
 }
 
 export namespace PolicyText {
-  let _codec: Codec<PolicyText>
-
-  export const codec = (): Codec<PolicyText> => {
-    if (_codec == null) {
-      _codec = message<PolicyText>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.text != null && obj.text !== '')) {
-          w.uint32(10)
-          w.string(obj.text)
-        }
-
-        if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.configurationIndex)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          text: '',
-          configurationIndex: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.text = reader.string()
-              break
-            }
-            case 2: {
-              obj.configurationIndex = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<PolicyText>, w: FrameWriter): void {
+    if ((obj.text != null && obj.text !== '')) {
+      w.string(10, obj.text)
     }
 
-    return _codec
+    if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
+      w.varint(16, obj.configurationIndex)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PolicyText>['limits']): PolicyText {
+    const obj: any = {
+      text: '',
+      configurationIndex: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.text = reader.string()
+          break
+        }
+        case 2: {
+          obj.configurationIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<PolicyText>): Uint8Array {
-    return encodeMessage(obj, PolicyText.codec())
+    return encodeFrame(PolicyText, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PolicyText>): PolicyText {
-    return decodeMessage(buf, PolicyText.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<PolicyText>): PolicyText {
+    return PolicyText.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7299,56 +5170,33 @@ export interface Transfer {
 }
 
 export namespace Transfer {
-  let _codec: Codec<Transfer>
+  export function write (obj: Partial<Transfer>, w: FrameWriter): void {
+    if (obj.peer != null) {
+      w.string(10, obj.peer)
+    }
+  }
 
-  export const codec = (): Codec<Transfer> => {
-    if (_codec == null) {
-      _codec = message<Transfer>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Transfer>['limits']): Transfer {
+    const obj: any = {}
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.peer = reader.string()
+          break
         }
-
-        if (obj.peer != null) {
-          w.uint32(10)
-          w.string(obj.peer)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.peer = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Transfer>): Uint8Array {
-    return encodeMessage(obj, Transfer.codec())
+    return encodeFrame(Transfer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Transfer>): Transfer {
-    return decodeMessage(buf, Transfer.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Transfer>): Transfer {
+    return Transfer.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7359,78 +5207,53 @@ export interface Join {
 }
 
 export namespace Join {
-  let _codec: Codec<Join>
-
-  export const codec = (): Codec<Join> => {
-    if (_codec == null) {
-      _codec = message<Join>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.body != null && obj.body.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.body)
-        }
-
-        if ((obj.publicKey != null && obj.publicKey.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.publicKey)
-        }
-
-        if ((obj.signature != null && obj.signature.byteLength > 0)) {
-          w.uint32(26)
-          w.bytes(obj.signature)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          body: noBytes,
-          publicKey: noBytes,
-          signature: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.body = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.publicKey = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.signature = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Join>, w: FrameWriter): void {
+    if ((obj.body != null && obj.body.byteLength > 0)) {
+      w.bytes(10, obj.body)
     }
 
-    return _codec
+    if ((obj.publicKey != null && obj.publicKey.byteLength > 0)) {
+      w.bytes(18, obj.publicKey)
+    }
+
+    if ((obj.signature != null && obj.signature.byteLength > 0)) {
+      w.bytes(26, obj.signature)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Join>['limits']): Join {
+    const obj: any = {
+      body: noBytes,
+      publicKey: noBytes,
+      signature: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.body = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.publicKey = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.signature = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Join>): Uint8Array {
-    return encodeMessage(obj, Join.codec())
+    return encodeFrame(Join, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Join>): Join {
-    return decodeMessage(buf, Join.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Join>): Join {
+    return Join.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7450,171 +5273,137 @@ export interface JoinBody {
 }
 
 export namespace JoinBody {
-  let _codec: Codec<JoinBody>
-
-  export const codec = (): Codec<JoinBody> => {
-    if (_codec == null) {
-      _codec = message<JoinBody>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.namespace != null && obj.namespace !== '')) {
-          w.uint32(10)
-          w.string(obj.namespace)
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.clusterId)
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(26)
-          w.string(obj.peer)
-        }
-
-        if ((obj.incarnation != null && obj.incarnation !== '')) {
-          w.uint32(34)
-          w.string(obj.incarnation)
-        }
-
-        if ((obj.voter != null && obj.voter !== false)) {
-          w.uint32(40)
-          w.bool(obj.voter)
-        }
-
-        if (obj.addresses != null && obj.addresses.length > 0) {
-          for (const value of obj.addresses) {
-            w.uint32(50)
-            w.string(value)
-          }
-        }
-
-        if ((obj.nonce != null && obj.nonce.byteLength > 0)) {
-          w.uint32(58)
-          w.bytes(obj.nonce)
-        }
-
-        if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
-          w.uint32(64)
-          w.uint64Number(obj.configurationIndex)
-        }
-
-        if ((obj.byHand != null && obj.byHand !== false)) {
-          w.uint32(72)
-          w.bool(obj.byHand)
-        }
-
-        if (obj.commandSet != null) {
-          w.uint32(80)
-          w.uint32(obj.commandSet)
-        }
-
-        if (obj.machineVersion != null) {
-          w.uint32(88)
-          w.uint32(obj.machineVersion)
-        }
-
-        if (obj.isBuiltIn != null) {
-          w.uint32(96)
-          w.bool(obj.isBuiltIn)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          namespace: '',
-          clusterId: noBytes,
-          peer: '',
-          incarnation: '',
-          voter: false,
-          addresses: [],
-          nonce: noBytes,
-          configurationIndex: 0,
-          byHand: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.namespace = reader.string()
-              break
-            }
-            case 2: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.peer = reader.string()
-              break
-            }
-            case 4: {
-              obj.incarnation = reader.string()
-              break
-            }
-            case 5: {
-              obj.voter = reader.bool()
-              break
-            }
-            case 6: {
-              if (opts.limits?.addresses != null && obj.addresses.length === opts.limits.addresses) {
-                throw new MaxLengthError('Decode error - repeated field "addresses" had too many elements')
-              }
-
-              obj.addresses.push(reader.string())
-              break
-            }
-            case 7: {
-              obj.nonce = reader.bytes()
-              break
-            }
-            case 8: {
-              obj.configurationIndex = reader.uint64Number()
-              break
-            }
-            case 9: {
-              obj.byHand = reader.bool()
-              break
-            }
-            case 10: {
-              obj.commandSet = reader.uint32()
-              break
-            }
-            case 11: {
-              obj.machineVersion = reader.uint32()
-              break
-            }
-            case 12: {
-              obj.isBuiltIn = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<JoinBody>, w: FrameWriter): void {
+    if ((obj.namespace != null && obj.namespace !== '')) {
+      w.string(10, obj.namespace)
     }
 
-    return _codec
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(18, obj.clusterId)
+    }
+
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(26, obj.peer)
+    }
+
+    if ((obj.incarnation != null && obj.incarnation !== '')) {
+      w.string(34, obj.incarnation)
+    }
+
+    if ((obj.voter != null && obj.voter !== false)) {
+      w.varint(40, obj.voter ? 1 : 0)
+    }
+
+    if (obj.addresses != null && obj.addresses.length > 0) {
+      for (const value of obj.addresses) {
+        w.string(50, value)
+      }
+    }
+
+    if ((obj.nonce != null && obj.nonce.byteLength > 0)) {
+      w.bytes(58, obj.nonce)
+    }
+
+    if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
+      w.varint(64, obj.configurationIndex)
+    }
+
+    if ((obj.byHand != null && obj.byHand !== false)) {
+      w.varint(72, obj.byHand ? 1 : 0)
+    }
+
+    if (obj.commandSet != null) {
+      w.varint(80, obj.commandSet >>> 0)
+    }
+
+    if (obj.machineVersion != null) {
+      w.varint(88, obj.machineVersion >>> 0)
+    }
+
+    if (obj.isBuiltIn != null) {
+      w.varint(96, obj.isBuiltIn ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<JoinBody>['limits']): JoinBody {
+    const obj: any = {
+      namespace: '',
+      clusterId: noBytes,
+      peer: '',
+      incarnation: '',
+      voter: false,
+      addresses: [],
+      nonce: noBytes,
+      configurationIndex: 0,
+      byHand: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.namespace = reader.string()
+          break
+        }
+        case 2: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.peer = reader.string()
+          break
+        }
+        case 4: {
+          obj.incarnation = reader.string()
+          break
+        }
+        case 5: {
+          obj.voter = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 6: {
+          if (limits?.addresses != null && obj.addresses.length === limits.addresses) {
+            throw new RangeError('Decode error - repeated field "addresses" had too many elements')
+          }
+
+          obj.addresses.push(reader.string())
+          break
+        }
+        case 7: {
+          obj.nonce = reader.bytes()
+          break
+        }
+        case 8: {
+          obj.configurationIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 9: {
+          obj.byHand = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 10: {
+          obj.commandSet = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 11: {
+          obj.machineVersion = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 12: {
+          obj.isBuiltIn = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<JoinBody>): Uint8Array {
-    return encodeMessage(obj, JoinBody.codec())
+    return encodeFrame(JoinBody, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<JoinBody>): JoinBody {
-    return decodeMessage(buf, JoinBody.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<JoinBody>): JoinBody {
+    return JoinBody.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7625,125 +5414,77 @@ export interface Joined {
 }
 
 export namespace Joined {
-  let _codec: Codec<Joined>
-
-  export const codec = (): Codec<Joined> => {
-    if (_codec == null) {
-      _codec = message<Joined>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.clusterId)
-        }
-
-        if (obj.leader != null) {
-          w.uint32(18)
-          w.string(obj.leader)
-        }
-
-        if (obj.members != null) {
-          w.uint32(26)
-          MemberList.codec().encode(obj.members, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          clusterId: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.leader = reader.string()
-              break
-            }
-            case 3: {
-              obj.members = MemberList.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.members
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Joined>, w: FrameWriter): void {
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(10, obj.clusterId)
     }
 
-    return _codec
+    if (obj.leader != null) {
+      w.string(18, obj.leader)
+    }
+
+    if (obj.members != null) {
+      w.message(26, MemberList, obj.members)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Joined>['limits']): Joined {
+    const obj: any = {
+      clusterId: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.leader = reader.string()
+          break
+        }
+        case 3: {
+          obj.members = MemberList.read(reader, reader.enter(), limits?.members)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Joined>): Uint8Array {
-    return encodeMessage(obj, Joined.codec())
+    return encodeFrame(Joined, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Joined>): Joined {
-    return decodeMessage(buf, Joined.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Joined>): Joined {
+    return Joined.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface ExchangePeers {}
 
 export namespace ExchangePeers {
-  let _codec: Codec<ExchangePeers>
+  export function write (obj: Partial<ExchangePeers>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<ExchangePeers> => {
-    if (_codec == null) {
-      _codec = message<ExchangePeers>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ExchangePeers>['limits']): ExchangePeers {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<ExchangePeers>): Uint8Array {
-    return encodeMessage(obj, ExchangePeers.codec())
+    return encodeFrame(ExchangePeers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ExchangePeers>): ExchangePeers {
-    return decodeMessage(buf, ExchangePeers.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ExchangePeers>): ExchangePeers {
+    return ExchangePeers.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7756,97 +5497,70 @@ export interface PeerInfo {
 }
 
 export namespace PeerInfo {
-  let _codec: Codec<PeerInfo>
-
-  export const codec = (): Codec<PeerInfo> => {
-    if (_codec == null) {
-      _codec = message<PeerInfo>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(10)
-          w.string(obj.peer)
-        }
-
-        if ((obj.ageMs != null && obj.ageMs !== 0)) {
-          w.uint32(24)
-          w.uint32(obj.ageMs)
-        }
-
-        if ((obj.record != null && obj.record.byteLength > 0)) {
-          w.uint32(34)
-          w.bytes(obj.record)
-        }
-
-        if ((obj.member != null && obj.member !== false)) {
-          w.uint32(40)
-          w.bool(obj.member)
-        }
-
-        if (obj.report != null) {
-          w.uint32(762)
-          w.bytes(obj.report)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peer: '',
-          ageMs: 0,
-          record: noBytes,
-          member: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.peer = reader.string()
-              break
-            }
-            case 3: {
-              obj.ageMs = reader.uint32()
-              break
-            }
-            case 4: {
-              obj.record = reader.bytes()
-              break
-            }
-            case 5: {
-              obj.member = reader.bool()
-              break
-            }
-            case 95: {
-              obj.report = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<PeerInfo>, w: FrameWriter): void {
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(10, obj.peer)
     }
 
-    return _codec
+    if ((obj.ageMs != null && obj.ageMs !== 0)) {
+      w.varint(24, obj.ageMs >>> 0)
+    }
+
+    if ((obj.record != null && obj.record.byteLength > 0)) {
+      w.bytes(34, obj.record)
+    }
+
+    if ((obj.member != null && obj.member !== false)) {
+      w.varint(40, obj.member ? 1 : 0)
+    }
+
+    if (obj.report != null) {
+      w.bytes(762, obj.report)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PeerInfo>['limits']): PeerInfo {
+    const obj: any = {
+      peer: '',
+      ageMs: 0,
+      record: noBytes,
+      member: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.peer = reader.string()
+          break
+        }
+        case 3: {
+          obj.ageMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 4: {
+          obj.record = reader.bytes()
+          break
+        }
+        case 5: {
+          obj.member = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 95: {
+          obj.report = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<PeerInfo>): Uint8Array {
-    return encodeMessage(obj, PeerInfo.codec())
+    return encodeFrame(PeerInfo, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PeerInfo>): PeerInfo {
-    return decodeMessage(buf, PeerInfo.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<PeerInfo>): PeerInfo {
+    return PeerInfo.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -7862,131 +5576,99 @@ export interface PeerList {
 }
 
 export namespace PeerList {
-  let _codec: Codec<PeerList>
-
-  export const codec = (): Codec<PeerList> => {
-    if (_codec == null) {
-      _codec = message<PeerList>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.peers != null && obj.peers.length > 0) {
-          for (const value of obj.peers) {
-            w.uint32(10)
-            PeerInfo.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.clusterId)
-        }
-
-        if (obj.leader != null) {
-          w.uint32(26)
-          w.string(obj.leader)
-        }
-
-        if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
-          w.uint32(32)
-          w.uint64Number(obj.configurationIndex)
-        }
-
-        if (obj.missingPath != null) {
-          w.uint32(762)
-          w.string(obj.missingPath)
-        }
-
-        if (obj.electionMs != null) {
-          w.uint32(40)
-          w.uint32(obj.electionMs)
-        }
-
-        if (obj.committed != null) {
-          w.uint32(48)
-          w.uint64Number(obj.committed)
-        }
-
-        if (obj.waitsFor != null) {
-          w.uint32(58)
-          w.string(obj.waitsFor)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peers: [],
-          clusterId: noBytes,
-          configurationIndex: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.peers != null && obj.peers.length === opts.limits.peers) {
-                throw new MaxLengthError('Decode error - repeated field "peers" had too many elements')
-              }
-
-              obj.peers.push(PeerInfo.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.peers$
-              }))
-              break
-            }
-            case 2: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.leader = reader.string()
-              break
-            }
-            case 4: {
-              obj.configurationIndex = reader.uint64Number()
-              break
-            }
-            case 95: {
-              obj.missingPath = reader.string()
-              break
-            }
-            case 5: {
-              obj.electionMs = reader.uint32()
-              break
-            }
-            case 6: {
-              obj.committed = reader.uint64Number()
-              break
-            }
-            case 7: {
-              obj.waitsFor = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<PeerList>, w: FrameWriter): void {
+    if (obj.peers != null && obj.peers.length > 0) {
+      for (const value of obj.peers) {
+        w.message(10, PeerInfo, value)
+      }
     }
 
-    return _codec
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(18, obj.clusterId)
+    }
+
+    if (obj.leader != null) {
+      w.string(26, obj.leader)
+    }
+
+    if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
+      w.varint(32, obj.configurationIndex)
+    }
+
+    if (obj.missingPath != null) {
+      w.string(762, obj.missingPath)
+    }
+
+    if (obj.electionMs != null) {
+      w.varint(40, obj.electionMs >>> 0)
+    }
+
+    if (obj.committed != null) {
+      w.varint(48, obj.committed)
+    }
+
+    if (obj.waitsFor != null) {
+      w.string(58, obj.waitsFor)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PeerList>['limits']): PeerList {
+    const obj: any = {
+      peers: [],
+      clusterId: noBytes,
+      configurationIndex: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.peers != null && obj.peers.length === limits.peers) {
+            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          }
+
+          obj.peers.push(PeerInfo.read(reader, reader.enter(), limits?.peers$))
+          break
+        }
+        case 2: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.leader = reader.string()
+          break
+        }
+        case 4: {
+          obj.configurationIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 95: {
+          obj.missingPath = reader.string()
+          break
+        }
+        case 5: {
+          obj.electionMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 6: {
+          obj.committed = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 7: {
+          obj.waitsFor = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<PeerList>): Uint8Array {
-    return encodeMessage(obj, PeerList.codec())
+    return encodeFrame(PeerList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PeerList>): PeerList {
-    return decodeMessage(buf, PeerList.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<PeerList>): PeerList {
+    return PeerList.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8000,119 +5682,89 @@ export interface Meet {
 }
 
 export namespace Meet {
-  let _codec: Codec<Meet>
-
-  export const codec = (): Codec<Meet> => {
-    if (_codec == null) {
-      _codec = message<Meet>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.places != null && obj.places.length > 0) {
-          for (const value of obj.places) {
-            w.uint32(10)
-            w.bytes(value)
-          }
-        }
-
-        if ((obj.record != null && obj.record.byteLength > 0)) {
-          w.uint32(26)
-          w.bytes(obj.record)
-        }
-
-        if (obj.reports != null && obj.reports.length > 0) {
-          for (const value of obj.reports) {
-            w.uint32(34)
-            w.bytes(value)
-          }
-        }
-
-        if (obj.askBack != null) {
-          w.uint32(40)
-          w.bool(obj.askBack)
-        }
-
-        if (obj.witness != null) {
-          w.uint32(760)
-          w.bool(obj.witness)
-        }
-
-        if (obj.forming != null) {
-          w.uint32(50)
-          Forming.codec().encode(obj.forming, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          places: [],
-          record: noBytes,
-          reports: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
-                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
-              }
-
-              obj.places.push(reader.bytes())
-              break
-            }
-            case 3: {
-              obj.record = reader.bytes()
-              break
-            }
-            case 4: {
-              if (opts.limits?.reports != null && obj.reports.length === opts.limits.reports) {
-                throw new MaxLengthError('Decode error - repeated field "reports" had too many elements')
-              }
-
-              obj.reports.push(reader.bytes())
-              break
-            }
-            case 5: {
-              obj.askBack = reader.bool()
-              break
-            }
-            case 95: {
-              obj.witness = reader.bool()
-              break
-            }
-            case 6: {
-              obj.forming = Forming.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.forming
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Meet>, w: FrameWriter): void {
+    if (obj.places != null && obj.places.length > 0) {
+      for (const value of obj.places) {
+        w.bytes(10, value)
+      }
     }
 
-    return _codec
+    if ((obj.record != null && obj.record.byteLength > 0)) {
+      w.bytes(26, obj.record)
+    }
+
+    if (obj.reports != null && obj.reports.length > 0) {
+      for (const value of obj.reports) {
+        w.bytes(34, value)
+      }
+    }
+
+    if (obj.askBack != null) {
+      w.varint(40, obj.askBack ? 1 : 0)
+    }
+
+    if (obj.witness != null) {
+      w.varint(760, obj.witness ? 1 : 0)
+    }
+
+    if (obj.forming != null) {
+      w.message(50, Forming, obj.forming)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Meet>['limits']): Meet {
+    const obj: any = {
+      places: [],
+      record: noBytes,
+      reports: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.places != null && obj.places.length === limits.places) {
+            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          }
+
+          obj.places.push(reader.bytes())
+          break
+        }
+        case 3: {
+          obj.record = reader.bytes()
+          break
+        }
+        case 4: {
+          if (limits?.reports != null && obj.reports.length === limits.reports) {
+            throw new RangeError('Decode error - repeated field "reports" had too many elements')
+          }
+
+          obj.reports.push(reader.bytes())
+          break
+        }
+        case 5: {
+          obj.askBack = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 95: {
+          obj.witness = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 6: {
+          obj.forming = Forming.read(reader, reader.enter(), limits?.forming)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Meet>): Uint8Array {
-    return encodeMessage(obj, Meet.codec())
+    return encodeFrame(Meet, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Meet>): Meet {
-    return decodeMessage(buf, Meet.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Meet>): Meet {
+    return Meet.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8121,64 +5773,41 @@ export interface Forming {
 }
 
 export namespace Forming {
-  let _codec: Codec<Forming>
+  export function write (obj: Partial<Forming>, w: FrameWriter): void {
+    if (obj.names != null && obj.names.length > 0) {
+      for (const value of obj.names) {
+        w.string(10, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<Forming> => {
-    if (_codec == null) {
-      _codec = message<Forming>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.names != null && obj.names.length > 0) {
-          for (const value of obj.names) {
-            w.uint32(10)
-            w.string(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          names: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.names != null && obj.names.length === opts.limits.names) {
-                throw new MaxLengthError('Decode error - repeated field "names" had too many elements')
-              }
-
-              obj.names.push(reader.string())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Forming>['limits']): Forming {
+    const obj: any = {
+      names: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.names != null && obj.names.length === limits.names) {
+            throw new RangeError('Decode error - repeated field "names" had too many elements')
+          }
+
+          obj.names.push(reader.string())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Forming>): Uint8Array {
-    return encodeMessage(obj, Forming.codec())
+    return encodeFrame(Forming, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Forming>): Forming {
-    return decodeMessage(buf, Forming.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Forming>): Forming {
+    return Forming.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8190,103 +5819,73 @@ export interface Met {
 }
 
 export namespace Met {
-  let _codec: Codec<Met>
-
-  export const codec = (): Codec<Met> => {
-    if (_codec == null) {
-      _codec = message<Met>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.peers != null && obj.peers.length > 0) {
-          for (const value of obj.peers) {
-            w.uint32(10)
-            PeerInfo.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.dormant != null && obj.dormant !== false)) {
-          w.uint32(16)
-          w.bool(obj.dormant)
-        }
-
-        if (obj.places != null && obj.places.length > 0) {
-          for (const value of obj.places) {
-            w.uint32(26)
-            Place.codec().encode(value, w)
-          }
-        }
-
-        if (obj.hosted != null) {
-          w.uint32(34)
-          w.bytes(obj.hosted)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peers: [],
-          dormant: false,
-          places: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.peers != null && obj.peers.length === opts.limits.peers) {
-                throw new MaxLengthError('Decode error - repeated field "peers" had too many elements')
-              }
-
-              obj.peers.push(PeerInfo.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.peers$
-              }))
-              break
-            }
-            case 2: {
-              obj.dormant = reader.bool()
-              break
-            }
-            case 3: {
-              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
-                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
-              }
-
-              obj.places.push(Place.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.places$
-              }))
-              break
-            }
-            case 4: {
-              obj.hosted = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Met>, w: FrameWriter): void {
+    if (obj.peers != null && obj.peers.length > 0) {
+      for (const value of obj.peers) {
+        w.message(10, PeerInfo, value)
+      }
     }
 
-    return _codec
+    if ((obj.dormant != null && obj.dormant !== false)) {
+      w.varint(16, obj.dormant ? 1 : 0)
+    }
+
+    if (obj.places != null && obj.places.length > 0) {
+      for (const value of obj.places) {
+        w.message(26, Place, value)
+      }
+    }
+
+    if (obj.hosted != null) {
+      w.bytes(34, obj.hosted)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Met>['limits']): Met {
+    const obj: any = {
+      peers: [],
+      dormant: false,
+      places: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.peers != null && obj.peers.length === limits.peers) {
+            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          }
+
+          obj.peers.push(PeerInfo.read(reader, reader.enter(), limits?.peers$))
+          break
+        }
+        case 2: {
+          obj.dormant = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          if (limits?.places != null && obj.places.length === limits.places) {
+            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          }
+
+          obj.places.push(Place.read(reader, reader.enter(), limits?.places$))
+          break
+        }
+        case 4: {
+          obj.hosted = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Met>): Uint8Array {
-    return encodeMessage(obj, Met.codec())
+    return encodeFrame(Met, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Met>): Met {
-    return decodeMessage(buf, Met.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Met>): Met {
+    return Met.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8297,82 +5896,57 @@ export interface Place {
 }
 
 export namespace Place {
-  let _codec: Codec<Place>
-
-  export const codec = (): Codec<Place> => {
-    if (_codec == null) {
-      _codec = message<Place>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.peers != null && obj.peers.length > 0) {
-          for (const value of obj.peers) {
-            w.uint32(8)
-            w.uint32(value)
-          }
-        }
-
-        if (obj.report != null) {
-          w.uint32(18)
-          w.bytes(obj.report)
-        }
-
-        if (obj.dormant != null) {
-          w.uint32(24)
-          w.bool(obj.dormant)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peers: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.peers != null && obj.peers.length === opts.limits.peers) {
-                throw new MaxLengthError('Decode error - repeated field "peers" had too many elements')
-              }
-
-              obj.peers.push(reader.uint32())
-              break
-            }
-            case 2: {
-              obj.report = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.dormant = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Place>, w: FrameWriter): void {
+    if (obj.peers != null && obj.peers.length > 0) {
+      for (const value of obj.peers) {
+        w.varint(8, value >>> 0)
+      }
     }
 
-    return _codec
+    if (obj.report != null) {
+      w.bytes(18, obj.report)
+    }
+
+    if (obj.dormant != null) {
+      w.varint(24, obj.dormant ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Place>['limits']): Place {
+    const obj: any = {
+      peers: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.peers != null && obj.peers.length === limits.peers) {
+            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          }
+
+          obj.peers.push((reader.varint ?? reader.wrongType()) >>> 0)
+          break
+        }
+        case 2: {
+          obj.report = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.dormant = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Place>): Uint8Array {
-    return encodeMessage(obj, Place.codec())
+    return encodeFrame(Place, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Place>): Place {
-    return decodeMessage(buf, Place.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Place>): Place {
+    return Place.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8381,64 +5955,41 @@ export interface FindHosts {
 }
 
 export namespace FindHosts {
-  let _codec: Codec<FindHosts>
+  export function write (obj: Partial<FindHosts>, w: FrameWriter): void {
+    if (obj.places != null && obj.places.length > 0) {
+      for (const value of obj.places) {
+        w.bytes(10, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<FindHosts> => {
-    if (_codec == null) {
-      _codec = message<FindHosts>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.places != null && obj.places.length > 0) {
-          for (const value of obj.places) {
-            w.uint32(10)
-            w.bytes(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          places: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
-                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
-              }
-
-              obj.places.push(reader.bytes())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<FindHosts>['limits']): FindHosts {
+    const obj: any = {
+      places: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.places != null && obj.places.length === limits.places) {
+            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          }
+
+          obj.places.push(reader.bytes())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<FindHosts>): Uint8Array {
-    return encodeMessage(obj, FindHosts.codec())
+    return encodeFrame(FindHosts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<FindHosts>): FindHosts {
-    return decodeMessage(buf, FindHosts.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<FindHosts>): FindHosts {
+    return FindHosts.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8447,64 +5998,41 @@ export interface StopHosting {
 }
 
 export namespace StopHosting {
-  let _codec: Codec<StopHosting>
+  export function write (obj: Partial<StopHosting>, w: FrameWriter): void {
+    if (obj.places != null && obj.places.length > 0) {
+      for (const value of obj.places) {
+        w.bytes(10, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<StopHosting> => {
-    if (_codec == null) {
-      _codec = message<StopHosting>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.places != null && obj.places.length > 0) {
-          for (const value of obj.places) {
-            w.uint32(10)
-            w.bytes(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          places: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
-                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
-              }
-
-              obj.places.push(reader.bytes())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<StopHosting>['limits']): StopHosting {
+    const obj: any = {
+      places: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.places != null && obj.places.length === limits.places) {
+            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          }
+
+          obj.places.push(reader.bytes())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<StopHosting>): Uint8Array {
-    return encodeMessage(obj, StopHosting.codec())
+    return encodeFrame(StopHosting, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StopHosting>): StopHosting {
-    return decodeMessage(buf, StopHosting.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<StopHosting>): StopHosting {
+    return StopHosting.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8513,66 +6041,41 @@ export interface Hosts {
 }
 
 export namespace Hosts {
-  let _codec: Codec<Hosts>
+  export function write (obj: Partial<Hosts>, w: FrameWriter): void {
+    if (obj.peers != null && obj.peers.length > 0) {
+      for (const value of obj.peers) {
+        w.message(10, PeerInfo, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<Hosts> => {
-    if (_codec == null) {
-      _codec = message<Hosts>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.peers != null && obj.peers.length > 0) {
-          for (const value of obj.peers) {
-            w.uint32(10)
-            PeerInfo.codec().encode(value, w)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peers: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.peers != null && obj.peers.length === opts.limits.peers) {
-                throw new MaxLengthError('Decode error - repeated field "peers" had too many elements')
-              }
-
-              obj.peers.push(PeerInfo.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.peers$
-              }))
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Hosts>['limits']): Hosts {
+    const obj: any = {
+      peers: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.peers != null && obj.peers.length === limits.peers) {
+            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          }
+
+          obj.peers.push(PeerInfo.read(reader, reader.enter(), limits?.peers$))
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Hosts>): Uint8Array {
-    return encodeMessage(obj, Hosts.codec())
+    return encodeFrame(Hosts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Hosts>): Hosts {
-    return decodeMessage(buf, Hosts.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Hosts>): Hosts {
+    return Hosts.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8582,67 +6085,43 @@ export interface Introduce {
 }
 
 export namespace Introduce {
-  let _codec: Codec<Introduce>
-
-  export const codec = (): Codec<Introduce> => {
-    if (_codec == null) {
-      _codec = message<Introduce>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(10)
-          w.string(obj.peer)
-        }
-
-        if (obj.record != null) {
-          w.uint32(18)
-          w.bytes(obj.record)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peer: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.peer = reader.string()
-              break
-            }
-            case 2: {
-              obj.record = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Introduce>, w: FrameWriter): void {
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(10, obj.peer)
     }
 
-    return _codec
+    if (obj.record != null) {
+      w.bytes(18, obj.record)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Introduce>['limits']): Introduce {
+    const obj: any = {
+      peer: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.peer = reader.string()
+          break
+        }
+        case 2: {
+          obj.record = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Introduce>): Uint8Array {
-    return encodeMessage(obj, Introduce.codec())
+    return encodeFrame(Introduce, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Introduce>): Introduce {
-    return decodeMessage(buf, Introduce.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Introduce>): Introduce {
+    return Introduce.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8652,67 +6131,43 @@ export interface Introduction {
 }
 
 export namespace Introduction {
-  let _codec: Codec<Introduction>
-
-  export const codec = (): Codec<Introduction> => {
-    if (_codec == null) {
-      _codec = message<Introduction>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.connected != null && obj.connected !== false)) {
-          w.uint32(8)
-          w.bool(obj.connected)
-        }
-
-        if (obj.observed != null) {
-          w.uint32(18)
-          w.string(obj.observed)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          connected: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.connected = reader.bool()
-              break
-            }
-            case 2: {
-              obj.observed = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Introduction>, w: FrameWriter): void {
+    if ((obj.connected != null && obj.connected !== false)) {
+      w.varint(8, obj.connected ? 1 : 0)
     }
 
-    return _codec
+    if (obj.observed != null) {
+      w.string(18, obj.observed)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Introduction>['limits']): Introduction {
+    const obj: any = {
+      connected: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.connected = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 2: {
+          obj.observed = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Introduction>): Uint8Array {
-    return encodeMessage(obj, Introduction.codec())
+    return encodeFrame(Introduction, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Introduction>): Introduction {
-    return decodeMessage(buf, Introduction.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Introduction>): Introduction {
+    return Introduction.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8723,77 +6178,52 @@ export interface DialBack {
 }
 
 export namespace DialBack {
-  let _codec: Codec<DialBack>
-
-  export const codec = (): Codec<DialBack> => {
-    if (_codec == null) {
-      _codec = message<DialBack>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(10)
-          w.string(obj.peer)
-        }
-
-        if ((obj.record != null && obj.record.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.record)
-        }
-
-        if (obj.observed != null) {
-          w.uint32(26)
-          w.string(obj.observed)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peer: '',
-          record: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.peer = reader.string()
-              break
-            }
-            case 2: {
-              obj.record = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.observed = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<DialBack>, w: FrameWriter): void {
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(10, obj.peer)
     }
 
-    return _codec
+    if ((obj.record != null && obj.record.byteLength > 0)) {
+      w.bytes(18, obj.record)
+    }
+
+    if (obj.observed != null) {
+      w.string(26, obj.observed)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<DialBack>['limits']): DialBack {
+    const obj: any = {
+      peer: '',
+      record: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.peer = reader.string()
+          break
+        }
+        case 2: {
+          obj.record = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.observed = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<DialBack>): Uint8Array {
-    return encodeMessage(obj, DialBack.codec())
+    return encodeFrame(DialBack, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<DialBack>): DialBack {
-    return decodeMessage(buf, DialBack.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<DialBack>): DialBack {
+    return DialBack.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8803,67 +6233,43 @@ export interface Ready {
 }
 
 export namespace Ready {
-  let _codec: Codec<Ready>
-
-  export const codec = (): Codec<Ready> => {
-    if (_codec == null) {
-      _codec = message<Ready>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.group != null && obj.group !== false)) {
-          w.uint32(8)
-          w.bool(obj.group)
-        }
-
-        if (obj.withoutSplit != null) {
-          w.uint32(16)
-          w.bool(obj.withoutSplit)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          group: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.group = reader.bool()
-              break
-            }
-            case 2: {
-              obj.withoutSplit = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Ready>, w: FrameWriter): void {
+    if ((obj.group != null && obj.group !== false)) {
+      w.varint(8, obj.group ? 1 : 0)
     }
 
-    return _codec
+    if (obj.withoutSplit != null) {
+      w.varint(16, obj.withoutSplit ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Ready>['limits']): Ready {
+    const obj: any = {
+      group: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.group = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 2: {
+          obj.withoutSplit = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Ready>): Uint8Array {
-    return encodeMessage(obj, Ready.codec())
+    return encodeFrame(Ready, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Ready>): Ready {
-    return decodeMessage(buf, Ready.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Ready>): Ready {
+    return Ready.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8874,78 +6280,53 @@ export interface Readiness {
 }
 
 export namespace Readiness {
-  let _codec: Codec<Readiness>
-
-  export const codec = (): Codec<Readiness> => {
-    if (_codec == null) {
-      _codec = message<Readiness>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.ready != null && obj.ready !== false)) {
-          w.uint32(8)
-          w.bool(obj.ready)
-        }
-
-        if ((obj.faultTolerance != null && obj.faultTolerance !== 0)) {
-          w.uint32(16)
-          w.sint32(obj.faultTolerance)
-        }
-
-        if ((obj.why != null && obj.why !== '')) {
-          w.uint32(26)
-          w.string(obj.why)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          ready: false,
-          faultTolerance: 0,
-          why: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.ready = reader.bool()
-              break
-            }
-            case 2: {
-              obj.faultTolerance = reader.sint32()
-              break
-            }
-            case 3: {
-              obj.why = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Readiness>, w: FrameWriter): void {
+    if ((obj.ready != null && obj.ready !== false)) {
+      w.varint(8, obj.ready ? 1 : 0)
     }
 
-    return _codec
+    if ((obj.faultTolerance != null && obj.faultTolerance !== 0)) {
+      w.varint(16, ((obj.faultTolerance << 1) ^ (obj.faultTolerance >> 31)) >>> 0)
+    }
+
+    if ((obj.why != null && obj.why !== '')) {
+      w.string(26, obj.why)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Readiness>['limits']): Readiness {
+    const obj: any = {
+      ready: false,
+      faultTolerance: 0,
+      why: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.ready = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 2: {
+          obj.faultTolerance = ((reader.varint ?? reader.wrongType()) >>> 1) ^ -(reader.varint & 1)
+          break
+        }
+        case 3: {
+          obj.why = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Readiness>): Uint8Array {
-    return encodeMessage(obj, Readiness.codec())
+    return encodeFrame(Readiness, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Readiness>): Readiness {
-    return decodeMessage(buf, Readiness.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Readiness>): Readiness {
+    return Readiness.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -8954,58 +6335,35 @@ export interface Leave {
 }
 
 export namespace Leave {
-  let _codec: Codec<Leave>
+  export function write (obj: Partial<Leave>, w: FrameWriter): void {
+    if ((obj.force != null && obj.force !== false)) {
+      w.varint(8, obj.force ? 1 : 0)
+    }
+  }
 
-  export const codec = (): Codec<Leave> => {
-    if (_codec == null) {
-      _codec = message<Leave>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.force != null && obj.force !== false)) {
-          w.uint32(8)
-          w.bool(obj.force)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          force: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.force = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Leave>['limits']): Leave {
+    const obj: any = {
+      force: false
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.force = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Leave>): Uint8Array {
-    return encodeMessage(obj, Leave.codec())
+    return encodeFrame(Leave, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Leave>): Leave {
-    return decodeMessage(buf, Leave.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Leave>): Leave {
+    return Leave.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9018,102 +6376,73 @@ export interface GroupHealth {
 }
 
 export namespace GroupHealth {
-  let _codec: Codec<GroupHealth>
-
-  export const codec = (): Codec<GroupHealth> => {
-    if (_codec == null) {
-      _codec = message<GroupHealth>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.faultTolerance != null) {
-          w.uint32(8)
-          w.sint32(obj.faultTolerance)
-        }
-
-        if (obj.faults != null && obj.faults.length > 0) {
-          for (const value of obj.faults) {
-            w.uint32(602)
-            w.string(value)
-          }
-        }
-
-        if (obj.lacksOnlySpace != null) {
-          w.uint32(608)
-          w.bool(obj.lacksOnlySpace)
-        }
-
-        if (obj.uptime != null) {
-          w.uint32(618)
-          w.bytes(obj.uptime)
-        }
-
-        if (obj.uncounted != null) {
-          w.uint32(626)
-          PeerIds.codec().encode(obj.uncounted, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          faults: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.faultTolerance = reader.sint32()
-              break
-            }
-            case 75: {
-              if (opts.limits?.faults != null && obj.faults.length === opts.limits.faults) {
-                throw new MaxLengthError('Decode error - repeated field "faults" had too many elements')
-              }
-
-              obj.faults.push(reader.string())
-              break
-            }
-            case 76: {
-              obj.lacksOnlySpace = reader.bool()
-              break
-            }
-            case 77: {
-              obj.uptime = reader.bytes()
-              break
-            }
-            case 78: {
-              obj.uncounted = PeerIds.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.uncounted
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<GroupHealth>, w: FrameWriter): void {
+    if (obj.faultTolerance != null) {
+      w.varint(8, ((obj.faultTolerance << 1) ^ (obj.faultTolerance >> 31)) >>> 0)
     }
 
-    return _codec
+    if (obj.faults != null && obj.faults.length > 0) {
+      for (const value of obj.faults) {
+        w.string(602, value)
+      }
+    }
+
+    if (obj.lacksOnlySpace != null) {
+      w.varint(608, obj.lacksOnlySpace ? 1 : 0)
+    }
+
+    if (obj.uptime != null) {
+      w.bytes(618, obj.uptime)
+    }
+
+    if (obj.uncounted != null) {
+      w.message(626, PeerIds, obj.uncounted)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupHealth>['limits']): GroupHealth {
+    const obj: any = {
+      faults: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.faultTolerance = ((reader.varint ?? reader.wrongType()) >>> 1) ^ -(reader.varint & 1)
+          break
+        }
+        case 75: {
+          if (limits?.faults != null && obj.faults.length === limits.faults) {
+            throw new RangeError('Decode error - repeated field "faults" had too many elements')
+          }
+
+          obj.faults.push(reader.string())
+          break
+        }
+        case 76: {
+          obj.lacksOnlySpace = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 77: {
+          obj.uptime = reader.bytes()
+          break
+        }
+        case 78: {
+          obj.uncounted = PeerIds.read(reader, reader.enter(), limits?.uncounted)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<GroupHealth>): Uint8Array {
-    return encodeMessage(obj, GroupHealth.codec())
+    return encodeFrame(GroupHealth, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupHealth>): GroupHealth {
-    return decodeMessage(buf, GroupHealth.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupHealth>): GroupHealth {
+    return GroupHealth.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9122,64 +6451,41 @@ export interface PeerIds {
 }
 
 export namespace PeerIds {
-  let _codec: Codec<PeerIds>
+  export function write (obj: Partial<PeerIds>, w: FrameWriter): void {
+    if (obj.peers != null && obj.peers.length > 0) {
+      for (const value of obj.peers) {
+        w.string(10, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<PeerIds> => {
-    if (_codec == null) {
-      _codec = message<PeerIds>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.peers != null && obj.peers.length > 0) {
-          for (const value of obj.peers) {
-            w.uint32(10)
-            w.string(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peers: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.peers != null && obj.peers.length === opts.limits.peers) {
-                throw new MaxLengthError('Decode error - repeated field "peers" had too many elements')
-              }
-
-              obj.peers.push(reader.string())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PeerIds>['limits']): PeerIds {
+    const obj: any = {
+      peers: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.peers != null && obj.peers.length === limits.peers) {
+            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          }
+
+          obj.peers.push(reader.string())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<PeerIds>): Uint8Array {
-    return encodeMessage(obj, PeerIds.codec())
+    return encodeFrame(PeerIds, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PeerIds>): PeerIds {
-    return decodeMessage(buf, PeerIds.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<PeerIds>): PeerIds {
+    return PeerIds.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9195,141 +6501,105 @@ export interface HealthReport {
 }
 
 export namespace HealthReport {
-  let _codec: Codec<HealthReport>
-
-  export const codec = (): Codec<HealthReport> => {
-    if (_codec == null) {
-      _codec = message<HealthReport>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.stalled != null && obj.stalled !== false)) {
-          w.uint32(8)
-          w.bool(obj.stalled)
-        }
-
-        if (obj.paths != null && obj.paths.length > 0) {
-          for (const value of obj.paths) {
-            w.uint32(18)
-            IndirectPath.codec().encode(value, w)
-          }
-        }
-
-        if (obj.relays != null && obj.relays.length > 0) {
-          for (const value of obj.relays) {
-            w.uint32(26)
-            w.string(value)
-          }
-        }
-
-        if (obj.lacksThreads != null) {
-          w.uint32(48)
-          w.bool(obj.lacksThreads)
-        }
-
-        if (obj.draining != null) {
-          w.uint32(32)
-          w.bool(obj.draining)
-        }
-
-        if (obj.working != null) {
-          w.uint32(40)
-          w.bool(obj.working)
-        }
-
-        if (obj.hung != null) {
-          w.uint32(58)
-          OwnMembers.codec().encode(obj.hung, w)
-        }
-
-        if (obj.restoring != null) {
-          w.uint32(66)
-          OwnMembers.codec().encode(obj.restoring, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          stalled: false,
-          paths: [],
-          relays: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.stalled = reader.bool()
-              break
-            }
-            case 2: {
-              if (opts.limits?.paths != null && obj.paths.length === opts.limits.paths) {
-                throw new MaxLengthError('Decode error - repeated field "paths" had too many elements')
-              }
-
-              obj.paths.push(IndirectPath.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.paths$
-              }))
-              break
-            }
-            case 3: {
-              if (opts.limits?.relays != null && obj.relays.length === opts.limits.relays) {
-                throw new MaxLengthError('Decode error - repeated field "relays" had too many elements')
-              }
-
-              obj.relays.push(reader.string())
-              break
-            }
-            case 6: {
-              obj.lacksThreads = reader.bool()
-              break
-            }
-            case 4: {
-              obj.draining = reader.bool()
-              break
-            }
-            case 5: {
-              obj.working = reader.bool()
-              break
-            }
-            case 7: {
-              obj.hung = OwnMembers.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.hung
-              })
-              break
-            }
-            case 8: {
-              obj.restoring = OwnMembers.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.restoring
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<HealthReport>, w: FrameWriter): void {
+    if ((obj.stalled != null && obj.stalled !== false)) {
+      w.varint(8, obj.stalled ? 1 : 0)
     }
 
-    return _codec
+    if (obj.paths != null && obj.paths.length > 0) {
+      for (const value of obj.paths) {
+        w.message(18, IndirectPath, value)
+      }
+    }
+
+    if (obj.relays != null && obj.relays.length > 0) {
+      for (const value of obj.relays) {
+        w.string(26, value)
+      }
+    }
+
+    if (obj.lacksThreads != null) {
+      w.varint(48, obj.lacksThreads ? 1 : 0)
+    }
+
+    if (obj.draining != null) {
+      w.varint(32, obj.draining ? 1 : 0)
+    }
+
+    if (obj.working != null) {
+      w.varint(40, obj.working ? 1 : 0)
+    }
+
+    if (obj.hung != null) {
+      w.message(58, OwnMembers, obj.hung)
+    }
+
+    if (obj.restoring != null) {
+      w.message(66, OwnMembers, obj.restoring)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<HealthReport>['limits']): HealthReport {
+    const obj: any = {
+      stalled: false,
+      paths: [],
+      relays: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.stalled = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 2: {
+          if (limits?.paths != null && obj.paths.length === limits.paths) {
+            throw new RangeError('Decode error - repeated field "paths" had too many elements')
+          }
+
+          obj.paths.push(IndirectPath.read(reader, reader.enter(), limits?.paths$))
+          break
+        }
+        case 3: {
+          if (limits?.relays != null && obj.relays.length === limits.relays) {
+            throw new RangeError('Decode error - repeated field "relays" had too many elements')
+          }
+
+          obj.relays.push(reader.string())
+          break
+        }
+        case 6: {
+          obj.lacksThreads = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          obj.draining = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 5: {
+          obj.working = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 7: {
+          obj.hung = OwnMembers.read(reader, reader.enter(), limits?.hung)
+          break
+        }
+        case 8: {
+          obj.restoring = OwnMembers.read(reader, reader.enter(), limits?.restoring)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<HealthReport>): Uint8Array {
-    return encodeMessage(obj, HealthReport.codec())
+    return encodeFrame(HealthReport, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HealthReport>): HealthReport {
-    return decodeMessage(buf, HealthReport.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<HealthReport>): HealthReport {
+    return HealthReport.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9338,64 +6608,41 @@ export interface OwnMembers {
 }
 
 export namespace OwnMembers {
-  let _codec: Codec<OwnMembers>
+  export function write (obj: Partial<OwnMembers>, w: FrameWriter): void {
+    if (obj.incarnations != null && obj.incarnations.length > 0) {
+      for (const value of obj.incarnations) {
+        w.string(10, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<OwnMembers> => {
-    if (_codec == null) {
-      _codec = message<OwnMembers>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.incarnations != null && obj.incarnations.length > 0) {
-          for (const value of obj.incarnations) {
-            w.uint32(10)
-            w.string(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          incarnations: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.incarnations != null && obj.incarnations.length === opts.limits.incarnations) {
-                throw new MaxLengthError('Decode error - repeated field "incarnations" had too many elements')
-              }
-
-              obj.incarnations.push(reader.string())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<OwnMembers>['limits']): OwnMembers {
+    const obj: any = {
+      incarnations: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.incarnations != null && obj.incarnations.length === limits.incarnations) {
+            throw new RangeError('Decode error - repeated field "incarnations" had too many elements')
+          }
+
+          obj.incarnations.push(reader.string())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<OwnMembers>): Uint8Array {
-    return encodeMessage(obj, OwnMembers.codec())
+    return encodeFrame(OwnMembers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<OwnMembers>): OwnMembers {
-    return decodeMessage(buf, OwnMembers.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<OwnMembers>): OwnMembers {
+    return OwnMembers.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9405,67 +6652,43 @@ export interface IndirectPath {
 }
 
 export namespace IndirectPath {
-  let _codec: Codec<IndirectPath>
-
-  export const codec = (): Codec<IndirectPath> => {
-    if (_codec == null) {
-      _codec = message<IndirectPath>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.peer != null && obj.peer !== '')) {
-          w.uint32(10)
-          w.string(obj.peer)
-        }
-
-        if (obj.relay != null) {
-          w.uint32(18)
-          w.string(obj.relay)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          peer: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.peer = reader.string()
-              break
-            }
-            case 2: {
-              obj.relay = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<IndirectPath>, w: FrameWriter): void {
+    if ((obj.peer != null && obj.peer !== '')) {
+      w.string(10, obj.peer)
     }
 
-    return _codec
+    if (obj.relay != null) {
+      w.string(18, obj.relay)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<IndirectPath>['limits']): IndirectPath {
+    const obj: any = {
+      peer: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.peer = reader.string()
+          break
+        }
+        case 2: {
+          obj.relay = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<IndirectPath>): Uint8Array {
-    return encodeMessage(obj, IndirectPath.codec())
+    return encodeFrame(IndirectPath, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<IndirectPath>): IndirectPath {
-    return decodeMessage(buf, IndirectPath.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<IndirectPath>): IndirectPath {
+    return IndirectPath.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9475,115 +6698,70 @@ export interface KnownCommands {
 }
 
 export namespace KnownCommands {
-  let _codec: Codec<KnownCommands>
-
-  export const codec = (): Codec<KnownCommands> => {
-    if (_codec == null) {
-      _codec = message<KnownCommands>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.incarnation != null && obj.incarnation !== '')) {
-          w.uint32(10)
-          w.string(obj.incarnation)
-        }
-
-        if ((obj.commandSet != null && obj.commandSet !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.commandSet)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          incarnation: '',
-          commandSet: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.incarnation = reader.string()
-              break
-            }
-            case 2: {
-              obj.commandSet = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<KnownCommands>, w: FrameWriter): void {
+    if ((obj.incarnation != null && obj.incarnation !== '')) {
+      w.string(10, obj.incarnation)
     }
 
-    return _codec
+    if ((obj.commandSet != null && obj.commandSet !== 0)) {
+      w.varint(16, obj.commandSet >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<KnownCommands>['limits']): KnownCommands {
+    const obj: any = {
+      incarnation: '',
+      commandSet: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.incarnation = reader.string()
+          break
+        }
+        case 2: {
+          obj.commandSet = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<KnownCommands>): Uint8Array {
-    return encodeMessage(obj, KnownCommands.codec())
+    return encodeFrame(KnownCommands, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KnownCommands>): KnownCommands {
-    return decodeMessage(buf, KnownCommands.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<KnownCommands>): KnownCommands {
+    return KnownCommands.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface ReadMachineVersion {}
 
 export namespace ReadMachineVersion {
-  let _codec: Codec<ReadMachineVersion>
+  export function write (obj: Partial<ReadMachineVersion>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<ReadMachineVersion> => {
-    if (_codec == null) {
-      _codec = message<ReadMachineVersion>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadMachineVersion>['limits']): ReadMachineVersion {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<ReadMachineVersion>): Uint8Array {
-    return encodeMessage(obj, ReadMachineVersion.codec())
+    return encodeFrame(ReadMachineVersion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadMachineVersion>): ReadMachineVersion {
-    return decodeMessage(buf, ReadMachineVersion.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadMachineVersion>): ReadMachineVersion {
+    return ReadMachineVersion.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9592,58 +6770,35 @@ export interface MachineVersion {
 }
 
 export namespace MachineVersion {
-  let _codec: Codec<MachineVersion>
+  export function write (obj: Partial<MachineVersion>, w: FrameWriter): void {
+    if ((obj.version != null && obj.version !== 0)) {
+      w.varint(8, obj.version >>> 0)
+    }
+  }
 
-  export const codec = (): Codec<MachineVersion> => {
-    if (_codec == null) {
-      _codec = message<MachineVersion>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.version != null && obj.version !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.version)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          version: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.version = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MachineVersion>['limits']): MachineVersion {
+    const obj: any = {
+      version: 0
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.version = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<MachineVersion>): Uint8Array {
-    return encodeMessage(obj, MachineVersion.codec())
+    return encodeFrame(MachineVersion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MachineVersion>): MachineVersion {
-    return decodeMessage(buf, MachineVersion.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<MachineVersion>): MachineVersion {
+    return MachineVersion.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9652,58 +6807,35 @@ export interface Stopping {
 }
 
 export namespace Stopping {
-  let _codec: Codec<Stopping>
+  export function write (obj: Partial<Stopping>, w: FrameWriter): void {
+    if ((obj.incarnation != null && obj.incarnation !== '')) {
+      w.string(10, obj.incarnation)
+    }
+  }
 
-  export const codec = (): Codec<Stopping> => {
-    if (_codec == null) {
-      _codec = message<Stopping>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.incarnation != null && obj.incarnation !== '')) {
-          w.uint32(10)
-          w.string(obj.incarnation)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          incarnation: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.incarnation = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Stopping>['limits']): Stopping {
+    const obj: any = {
+      incarnation: ''
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.incarnation = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Stopping>): Uint8Array {
-    return encodeMessage(obj, Stopping.codec())
+    return encodeFrame(Stopping, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Stopping>): Stopping {
-    return decodeMessage(buf, Stopping.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Stopping>): Stopping {
+    return Stopping.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9713,69 +6845,43 @@ export interface ReadDigest {
 }
 
 export namespace ReadDigest {
-  let _codec: Codec<ReadDigest>
-
-  export const codec = (): Codec<ReadDigest> => {
-    if (_codec == null) {
-      _codec = message<ReadDigest>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.index)
-        }
-
-        if (obj.fingerprint != null) {
-          w.uint32(18)
-          MemberFingerprint.codec().encode(obj.fingerprint, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          index: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.fingerprint = MemberFingerprint.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.fingerprint
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ReadDigest>, w: FrameWriter): void {
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(8, obj.index)
     }
 
-    return _codec
+    if (obj.fingerprint != null) {
+      w.message(18, MemberFingerprint, obj.fingerprint)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadDigest>['limits']): ReadDigest {
+    const obj: any = {
+      index: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.fingerprint = MemberFingerprint.read(reader, reader.enter(), limits?.fingerprint)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ReadDigest>): Uint8Array {
-    return encodeMessage(obj, ReadDigest.codec())
+    return encodeFrame(ReadDigest, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadDigest>): ReadDigest {
-    return decodeMessage(buf, ReadDigest.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadDigest>): ReadDigest {
+    return ReadDigest.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9785,68 +6891,44 @@ export interface MemberFingerprint {
 }
 
 export namespace MemberFingerprint {
-  let _codec: Codec<MemberFingerprint>
-
-  export const codec = (): Codec<MemberFingerprint> => {
-    if (_codec == null) {
-      _codec = message<MemberFingerprint>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.incarnation != null && obj.incarnation !== '')) {
-          w.uint32(10)
-          w.string(obj.incarnation)
-        }
-
-        if ((obj.value != null && obj.value !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.value)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          incarnation: '',
-          value: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.incarnation = reader.string()
-              break
-            }
-            case 2: {
-              obj.value = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<MemberFingerprint>, w: FrameWriter): void {
+    if ((obj.incarnation != null && obj.incarnation !== '')) {
+      w.string(10, obj.incarnation)
     }
 
-    return _codec
+    if ((obj.value != null && obj.value !== 0)) {
+      w.varint(16, obj.value >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MemberFingerprint>['limits']): MemberFingerprint {
+    const obj: any = {
+      incarnation: '',
+      value: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.incarnation = reader.string()
+          break
+        }
+        case 2: {
+          obj.value = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<MemberFingerprint>): Uint8Array {
-    return encodeMessage(obj, MemberFingerprint.codec())
+    return encodeFrame(MemberFingerprint, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MemberFingerprint>): MemberFingerprint {
-    return decodeMessage(buf, MemberFingerprint.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<MemberFingerprint>): MemberFingerprint {
+    return MemberFingerprint.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9857,79 +6939,52 @@ export interface StateDigest {
 }
 
 export namespace StateDigest {
-  let _codec: Codec<StateDigest>
-
-  export const codec = (): Codec<StateDigest> => {
-    if (_codec == null) {
-      _codec = message<StateDigest>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.incarnation != null && obj.incarnation !== '')) {
-          w.uint32(10)
-          w.string(obj.incarnation)
-        }
-
-        if ((obj.digest != null && obj.digest !== '')) {
-          w.uint32(18)
-          w.string(obj.digest)
-        }
-
-        if (obj.copy != null) {
-          w.uint32(26)
-          CopiedDigest.codec().encode(obj.copy, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          incarnation: '',
-          digest: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.incarnation = reader.string()
-              break
-            }
-            case 2: {
-              obj.digest = reader.string()
-              break
-            }
-            case 3: {
-              obj.copy = CopiedDigest.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.copy
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<StateDigest>, w: FrameWriter): void {
+    if ((obj.incarnation != null && obj.incarnation !== '')) {
+      w.string(10, obj.incarnation)
     }
 
-    return _codec
+    if ((obj.digest != null && obj.digest !== '')) {
+      w.string(18, obj.digest)
+    }
+
+    if (obj.copy != null) {
+      w.message(26, CopiedDigest, obj.copy)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<StateDigest>['limits']): StateDigest {
+    const obj: any = {
+      incarnation: '',
+      digest: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.incarnation = reader.string()
+          break
+        }
+        case 2: {
+          obj.digest = reader.string()
+          break
+        }
+        case 3: {
+          obj.copy = CopiedDigest.read(reader, reader.enter(), limits?.copy)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<StateDigest>): Uint8Array {
-    return encodeMessage(obj, StateDigest.codec())
+    return encodeFrame(StateDigest, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StateDigest>): StateDigest {
-    return decodeMessage(buf, StateDigest.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<StateDigest>): StateDigest {
+    return StateDigest.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -9939,68 +6994,44 @@ export interface CopiedDigest {
 }
 
 export namespace CopiedDigest {
-  let _codec: Codec<CopiedDigest>
-
-  export const codec = (): Codec<CopiedDigest> => {
-    if (_codec == null) {
-      _codec = message<CopiedDigest>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.digest != null && obj.digest !== '')) {
-          w.uint32(10)
-          w.string(obj.digest)
-        }
-
-        if ((obj.replacesParty != null && obj.replacesParty !== false)) {
-          w.uint32(16)
-          w.bool(obj.replacesParty)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          digest: '',
-          replacesParty: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.digest = reader.string()
-              break
-            }
-            case 2: {
-              obj.replacesParty = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<CopiedDigest>, w: FrameWriter): void {
+    if ((obj.digest != null && obj.digest !== '')) {
+      w.string(10, obj.digest)
     }
 
-    return _codec
+    if ((obj.replacesParty != null && obj.replacesParty !== false)) {
+      w.varint(16, obj.replacesParty ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CopiedDigest>['limits']): CopiedDigest {
+    const obj: any = {
+      digest: '',
+      replacesParty: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.digest = reader.string()
+          break
+        }
+        case 2: {
+          obj.replacesParty = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<CopiedDigest>): Uint8Array {
-    return encodeMessage(obj, CopiedDigest.codec())
+    return encodeFrame(CopiedDigest, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CopiedDigest>): CopiedDigest {
-    return decodeMessage(buf, CopiedDigest.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<CopiedDigest>): CopiedDigest {
+    return CopiedDigest.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10011,80 +7042,51 @@ export interface MemberClocks {
 }
 
 export namespace MemberClocks {
-  let _codec: Codec<MemberClocks>
-
-  export const codec = (): Codec<MemberClocks> => {
-    if (_codec == null) {
-      _codec = message<MemberClocks>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.wall != null && obj.wall !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.wall)
-        }
-
-        if (obj.reading != null) {
-          w.uint32(18)
-          ClockReading.codec().encode(obj.reading, w)
-        }
-
-        if (obj.estimate != null) {
-          w.uint32(26)
-          ClockEstimate.codec().encode(obj.estimate, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          wall: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.wall = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.reading = ClockReading.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.reading
-              })
-              break
-            }
-            case 3: {
-              obj.estimate = ClockEstimate.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.estimate
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<MemberClocks>, w: FrameWriter): void {
+    if ((obj.wall != null && obj.wall !== 0)) {
+      w.varint(8, obj.wall)
     }
 
-    return _codec
+    if (obj.reading != null) {
+      w.message(18, ClockReading, obj.reading)
+    }
+
+    if (obj.estimate != null) {
+      w.message(26, ClockEstimate, obj.estimate)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MemberClocks>['limits']): MemberClocks {
+    const obj: any = {
+      wall: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.wall = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.reading = ClockReading.read(reader, reader.enter(), limits?.reading)
+          break
+        }
+        case 3: {
+          obj.estimate = ClockEstimate.read(reader, reader.enter(), limits?.estimate)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<MemberClocks>): Uint8Array {
-    return encodeMessage(obj, MemberClocks.codec())
+    return encodeFrame(MemberClocks, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MemberClocks>): MemberClocks {
-    return decodeMessage(buf, MemberClocks.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<MemberClocks>): MemberClocks {
+    return MemberClocks.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10094,68 +7096,44 @@ export interface ClockEstimate {
 }
 
 export namespace ClockEstimate {
-  let _codec: Codec<ClockEstimate>
-
-  export const codec = (): Codec<ClockEstimate> => {
-    if (_codec == null) {
-      _codec = message<ClockEstimate>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.term != null && obj.term !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.term)
-        }
-
-        if ((obj.now != null && obj.now !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.now)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          term: 0,
-          now: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.term = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.now = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ClockEstimate>, w: FrameWriter): void {
+    if ((obj.term != null && obj.term !== 0)) {
+      w.varint(8, obj.term)
     }
 
-    return _codec
+    if ((obj.now != null && obj.now !== 0)) {
+      w.varint(16, obj.now)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ClockEstimate>['limits']): ClockEstimate {
+    const obj: any = {
+      term: 0,
+      now: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.term = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.now = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ClockEstimate>): Uint8Array {
-    return encodeMessage(obj, ClockEstimate.codec())
+    return encodeFrame(ClockEstimate, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ClockEstimate>): ClockEstimate {
-    return decodeMessage(buf, ClockEstimate.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ClockEstimate>): ClockEstimate {
+    return ClockEstimate.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10165,68 +7143,44 @@ export interface ClockReading {
 }
 
 export namespace ClockReading {
-  let _codec: Codec<ClockReading>
-
-  export const codec = (): Codec<ClockReading> => {
-    if (_codec == null) {
-      _codec = message<ClockReading>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.revision != null && obj.revision !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.revision)
-        }
-
-        if ((obj.now != null && obj.now !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.now)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          revision: 0,
-          now: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.now = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ClockReading>, w: FrameWriter): void {
+    if ((obj.revision != null && obj.revision !== 0)) {
+      w.varint(8, obj.revision)
     }
 
-    return _codec
+    if ((obj.now != null && obj.now !== 0)) {
+      w.varint(16, obj.now)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ClockReading>['limits']): ClockReading {
+    const obj: any = {
+      revision: 0,
+      now: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.now = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ClockReading>): Uint8Array {
-    return encodeMessage(obj, ClockReading.codec())
+    return encodeFrame(ClockReading, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ClockReading>): ClockReading {
-    return decodeMessage(buf, ClockReading.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ClockReading>): ClockReading {
+    return ClockReading.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10243,136 +7197,103 @@ export interface BackupReport {
 }
 
 export namespace BackupReport {
-  let _codec: Codec<BackupReport>
-
-  export const codec = (): Codec<BackupReport> => {
-    if (_codec == null) {
-      _codec = message<BackupReport>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.record != null) {
-          w.uint32(10)
-          BackupRecord.codec().encode(obj.record, w)
-        }
-
-        if ((obj.ageMs != null && obj.ageMs !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.ageMs)
-        }
-
-        if (obj.failure != null) {
-          w.uint32(26)
-          w.string(obj.failure)
-        }
-
-        if ((obj.isAble != null && obj.isAble !== false)) {
-          w.uint32(32)
-          w.bool(obj.isAble)
-        }
-
-        if ((obj.isBusy != null && obj.isBusy !== false)) {
-          w.uint32(40)
-          w.bool(obj.isBusy)
-        }
-
-        if ((obj.isDue != null && obj.isDue !== false)) {
-          w.uint32(48)
-          w.bool(obj.isDue)
-        }
-
-        if ((obj.request != null && obj.request !== 0)) {
-          w.uint32(56)
-          w.uint64Number(obj.request)
-        }
-
-        if (obj.rivalry != null) {
-          w.uint32(66)
-          w.string(obj.rivalry)
-        }
-
-        if (obj.placeFault != null) {
-          w.uint32(74)
-          w.string(obj.placeFault)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          ageMs: 0,
-          isAble: false,
-          isBusy: false,
-          isDue: false,
-          request: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.record = BackupRecord.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.record
-              })
-              break
-            }
-            case 2: {
-              obj.ageMs = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.failure = reader.string()
-              break
-            }
-            case 4: {
-              obj.isAble = reader.bool()
-              break
-            }
-            case 5: {
-              obj.isBusy = reader.bool()
-              break
-            }
-            case 6: {
-              obj.isDue = reader.bool()
-              break
-            }
-            case 7: {
-              obj.request = reader.uint64Number()
-              break
-            }
-            case 8: {
-              obj.rivalry = reader.string()
-              break
-            }
-            case 9: {
-              obj.placeFault = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<BackupReport>, w: FrameWriter): void {
+    if (obj.record != null) {
+      w.message(10, BackupRecord, obj.record)
     }
 
-    return _codec
+    if ((obj.ageMs != null && obj.ageMs !== 0)) {
+      w.varint(16, obj.ageMs)
+    }
+
+    if (obj.failure != null) {
+      w.string(26, obj.failure)
+    }
+
+    if ((obj.isAble != null && obj.isAble !== false)) {
+      w.varint(32, obj.isAble ? 1 : 0)
+    }
+
+    if ((obj.isBusy != null && obj.isBusy !== false)) {
+      w.varint(40, obj.isBusy ? 1 : 0)
+    }
+
+    if ((obj.isDue != null && obj.isDue !== false)) {
+      w.varint(48, obj.isDue ? 1 : 0)
+    }
+
+    if ((obj.request != null && obj.request !== 0)) {
+      w.varint(56, obj.request)
+    }
+
+    if (obj.rivalry != null) {
+      w.string(66, obj.rivalry)
+    }
+
+    if (obj.placeFault != null) {
+      w.string(74, obj.placeFault)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BackupReport>['limits']): BackupReport {
+    const obj: any = {
+      ageMs: 0,
+      isAble: false,
+      isBusy: false,
+      isDue: false,
+      request: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.record = BackupRecord.read(reader, reader.enter(), limits?.record)
+          break
+        }
+        case 2: {
+          obj.ageMs = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.failure = reader.string()
+          break
+        }
+        case 4: {
+          obj.isAble = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 5: {
+          obj.isBusy = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 6: {
+          obj.isDue = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 7: {
+          obj.request = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 8: {
+          obj.rivalry = reader.string()
+          break
+        }
+        case 9: {
+          obj.placeFault = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<BackupReport>): Uint8Array {
-    return encodeMessage(obj, BackupReport.codec())
+    return encodeFrame(BackupReport, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BackupReport>): BackupReport {
-    return decodeMessage(buf, BackupReport.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<BackupReport>): BackupReport {
+    return BackupReport.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10391,204 +7312,150 @@ export interface BackupRecord {
 }
 
 export namespace BackupRecord {
-  let _codec: Codec<BackupRecord>
-
-  export const codec = (): Codec<BackupRecord> => {
-    if (_codec == null) {
-      _codec = message<BackupRecord>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.index)
-        }
-
-        if ((obj.serial != null && obj.serial !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.serial)
-        }
-
-        if (obj.revision != null) {
-          w.uint32(24)
-          w.uint64Number(obj.revision)
-        }
-
-        if ((obj.settings != null && obj.settings !== '')) {
-          w.uint32(34)
-          w.string(obj.settings)
-        }
-
-        if ((obj.maker != null && obj.maker !== '')) {
-          w.uint32(42)
-          w.string(obj.maker)
-        }
-
-        if ((obj.basis != null && obj.basis !== '')) {
-          w.uint32(50)
-          w.string(obj.basis)
-        }
-
-        if ((obj.path != null && obj.path !== '')) {
-          w.uint32(58)
-          w.string(obj.path)
-        }
-
-        if ((obj.bytes != null && obj.bytes !== 0)) {
-          w.uint32(64)
-          w.uint64Number(obj.bytes)
-        }
-
-        if ((obj.everyMs != null && obj.everyMs !== 0)) {
-          w.uint32(72)
-          w.uint64Number(obj.everyMs)
-        }
-
-        if ((obj.request != null && obj.request !== 0)) {
-          w.uint32(80)
-          w.uint64Number(obj.request)
-        }
-
-        if ((obj.isWithdrawn != null && obj.isWithdrawn !== false)) {
-          w.uint32(88)
-          w.bool(obj.isWithdrawn)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          index: 0,
-          serial: 0,
-          settings: '',
-          maker: '',
-          basis: '',
-          path: '',
-          bytes: 0,
-          everyMs: 0,
-          request: 0,
-          isWithdrawn: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.serial = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.revision = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.settings = reader.string()
-              break
-            }
-            case 5: {
-              obj.maker = reader.string()
-              break
-            }
-            case 6: {
-              obj.basis = reader.string()
-              break
-            }
-            case 7: {
-              obj.path = reader.string()
-              break
-            }
-            case 8: {
-              obj.bytes = reader.uint64Number()
-              break
-            }
-            case 9: {
-              obj.everyMs = reader.uint64Number()
-              break
-            }
-            case 10: {
-              obj.request = reader.uint64Number()
-              break
-            }
-            case 11: {
-              obj.isWithdrawn = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<BackupRecord>, w: FrameWriter): void {
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(8, obj.index)
     }
 
-    return _codec
+    if ((obj.serial != null && obj.serial !== 0)) {
+      w.varint(16, obj.serial)
+    }
+
+    if (obj.revision != null) {
+      w.varint(24, obj.revision)
+    }
+
+    if ((obj.settings != null && obj.settings !== '')) {
+      w.string(34, obj.settings)
+    }
+
+    if ((obj.maker != null && obj.maker !== '')) {
+      w.string(42, obj.maker)
+    }
+
+    if ((obj.basis != null && obj.basis !== '')) {
+      w.string(50, obj.basis)
+    }
+
+    if ((obj.path != null && obj.path !== '')) {
+      w.string(58, obj.path)
+    }
+
+    if ((obj.bytes != null && obj.bytes !== 0)) {
+      w.varint(64, obj.bytes)
+    }
+
+    if ((obj.everyMs != null && obj.everyMs !== 0)) {
+      w.varint(72, obj.everyMs)
+    }
+
+    if ((obj.request != null && obj.request !== 0)) {
+      w.varint(80, obj.request)
+    }
+
+    if ((obj.isWithdrawn != null && obj.isWithdrawn !== false)) {
+      w.varint(88, obj.isWithdrawn ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BackupRecord>['limits']): BackupRecord {
+    const obj: any = {
+      index: 0,
+      serial: 0,
+      settings: '',
+      maker: '',
+      basis: '',
+      path: '',
+      bytes: 0,
+      everyMs: 0,
+      request: 0,
+      isWithdrawn: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.serial = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.revision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.settings = reader.string()
+          break
+        }
+        case 5: {
+          obj.maker = reader.string()
+          break
+        }
+        case 6: {
+          obj.basis = reader.string()
+          break
+        }
+        case 7: {
+          obj.path = reader.string()
+          break
+        }
+        case 8: {
+          obj.bytes = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 9: {
+          obj.everyMs = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 10: {
+          obj.request = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 11: {
+          obj.isWithdrawn = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<BackupRecord>): Uint8Array {
-    return encodeMessage(obj, BackupRecord.codec())
+    return encodeFrame(BackupRecord, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BackupRecord>): BackupRecord {
-    return decodeMessage(buf, BackupRecord.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<BackupRecord>): BackupRecord {
+    return BackupRecord.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface Verify {}
 
 export namespace Verify {
-  let _codec: Codec<Verify>
+  export function write (obj: Partial<Verify>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<Verify> => {
-    if (_codec == null) {
-      _codec = message<Verify>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Verify>['limits']): Verify {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Verify>): Uint8Array {
-    return encodeMessage(obj, Verify.codec())
+    return encodeFrame(Verify, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Verify>): Verify {
-    return decodeMessage(buf, Verify.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Verify>): Verify {
+    return Verify.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10597,199 +7464,113 @@ export interface Verified {
 }
 
 export namespace Verified {
-  let _codec: Codec<Verified>
+  export function write (obj: Partial<Verified>, w: FrameWriter): void {
+    if ((obj.json != null && obj.json !== '')) {
+      w.string(10, obj.json)
+    }
+  }
 
-  export const codec = (): Codec<Verified> => {
-    if (_codec == null) {
-      _codec = message<Verified>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.json != null && obj.json !== '')) {
-          w.uint32(10)
-          w.string(obj.json)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          json: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.json = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Verified>['limits']): Verified {
+    const obj: any = {
+      json: ''
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.json = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Verified>): Uint8Array {
-    return encodeMessage(obj, Verified.codec())
+    return encodeFrame(Verified, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Verified>): Verified {
-    return decodeMessage(buf, Verified.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Verified>): Verified {
+    return Verified.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface Destroy {}
 
 export namespace Destroy {
-  let _codec: Codec<Destroy>
+  export function write (obj: Partial<Destroy>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<Destroy> => {
-    if (_codec == null) {
-      _codec = message<Destroy>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Destroy>['limits']): Destroy {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Destroy>): Uint8Array {
-    return encodeMessage(obj, Destroy.codec())
+    return encodeFrame(Destroy, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Destroy>): Destroy {
-    return decodeMessage(buf, Destroy.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Destroy>): Destroy {
+    return Destroy.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface Deleted {}
 
 export namespace Deleted {
-  let _codec: Codec<Deleted>
+  export function write (obj: Partial<Deleted>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<Deleted> => {
-    if (_codec == null) {
-      _codec = message<Deleted>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Deleted>['limits']): Deleted {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Deleted>): Uint8Array {
-    return encodeMessage(obj, Deleted.codec())
+    return encodeFrame(Deleted, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Deleted>): Deleted {
-    return decodeMessage(buf, Deleted.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Deleted>): Deleted {
+    return Deleted.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface ReadDeletion {}
 
 export namespace ReadDeletion {
-  let _codec: Codec<ReadDeletion>
+  export function write (obj: Partial<ReadDeletion>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<ReadDeletion> => {
-    if (_codec == null) {
-      _codec = message<ReadDeletion>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadDeletion>['limits']): ReadDeletion {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<ReadDeletion>): Uint8Array {
-    return encodeMessage(obj, ReadDeletion.codec())
+    return encodeFrame(ReadDeletion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadDeletion>): ReadDeletion {
-    return decodeMessage(buf, ReadDeletion.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadDeletion>): ReadDeletion {
+    return ReadDeletion.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10798,64 +7579,41 @@ export interface ReadKnownGroup {
 }
 
 export namespace ReadKnownGroup {
-  let _codec: Codec<ReadKnownGroup>
+  export function write (obj: Partial<ReadKnownGroup>, w: FrameWriter): void {
+    if (obj.places != null && obj.places.length > 0) {
+      for (const value of obj.places) {
+        w.bytes(10, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<ReadKnownGroup> => {
-    if (_codec == null) {
-      _codec = message<ReadKnownGroup>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.places != null && obj.places.length > 0) {
-          for (const value of obj.places) {
-            w.uint32(10)
-            w.bytes(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          places: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
-                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
-              }
-
-              obj.places.push(reader.bytes())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadKnownGroup>['limits']): ReadKnownGroup {
+    const obj: any = {
+      places: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.places != null && obj.places.length === limits.places) {
+            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          }
+
+          obj.places.push(reader.bytes())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ReadKnownGroup>): Uint8Array {
-    return encodeMessage(obj, ReadKnownGroup.codec())
+    return encodeFrame(ReadKnownGroup, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadKnownGroup>): ReadKnownGroup {
-    return decodeMessage(buf, ReadKnownGroup.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadKnownGroup>): ReadKnownGroup {
+    return ReadKnownGroup.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10864,103 +7622,59 @@ export interface KnownGroup {
 }
 
 export namespace KnownGroup {
-  let _codec: Codec<KnownGroup>
+  export function write (obj: Partial<KnownGroup>, w: FrameWriter): void {
+    if (obj.report != null) {
+      w.bytes(10, obj.report)
+    }
+  }
 
-  export const codec = (): Codec<KnownGroup> => {
-    if (_codec == null) {
-      _codec = message<KnownGroup>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<KnownGroup>['limits']): KnownGroup {
+    const obj: any = {}
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.report = reader.bytes()
+          break
         }
-
-        if (obj.report != null) {
-          w.uint32(10)
-          w.bytes(obj.report)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.report = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<KnownGroup>): Uint8Array {
-    return encodeMessage(obj, KnownGroup.codec())
+    return encodeFrame(KnownGroup, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KnownGroup>): KnownGroup {
-    return decodeMessage(buf, KnownGroup.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<KnownGroup>): KnownGroup {
+    return KnownGroup.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface ReadGroupFacts {}
 
 export namespace ReadGroupFacts {
-  let _codec: Codec<ReadGroupFacts>
+  export function write (obj: Partial<ReadGroupFacts>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<ReadGroupFacts> => {
-    if (_codec == null) {
-      _codec = message<ReadGroupFacts>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadGroupFacts>['limits']): ReadGroupFacts {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<ReadGroupFacts>): Uint8Array {
-    return encodeMessage(obj, ReadGroupFacts.codec())
+    return encodeFrame(ReadGroupFacts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadGroupFacts>): ReadGroupFacts {
-    return decodeMessage(buf, ReadGroupFacts.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadGroupFacts>): ReadGroupFacts {
+    return ReadGroupFacts.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -10987,287 +7701,240 @@ export interface GroupFacts {
 }
 
 export namespace GroupFacts {
-  let _codec: Codec<GroupFacts>
-
-  export const codec = (): Codec<GroupFacts> => {
-    if (_codec == null) {
-      _codec = message<GroupFacts>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.clusterId)
-        }
-
-        if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.configurationIndex)
-        }
-
-        if ((obj.settled != null && obj.settled !== false)) {
-          w.uint32(24)
-          w.bool(obj.settled)
-        }
-
-        if (obj.voters != null && obj.voters.length > 0) {
-          for (const value of obj.voters) {
-            w.uint32(34)
-            w.string(value)
-          }
-        }
-
-        if ((obj.provisional != null && obj.provisional !== false)) {
-          w.uint32(40)
-          w.bool(obj.provisional)
-        }
-
-        if ((obj.willingness != null && obj.willingness !== 0)) {
-          w.uint32(48)
-          w.uint32(obj.willingness)
-        }
-
-        if (obj.accepts != null && obj.accepts.length > 0) {
-          for (const value of obj.accepts) {
-            w.uint32(58)
-            w.string(value)
-          }
-        }
-
-        if (obj.declines != null && obj.declines.length > 0) {
-          for (const value of obj.declines) {
-            w.uint32(66)
-            w.string(value)
-          }
-        }
-
-        if (obj.absorbed != null && obj.absorbed.length > 0) {
-          for (const value of obj.absorbed) {
-            w.uint32(74)
-            w.string(value)
-          }
-        }
-
-        if (obj.retired != null) {
-          w.uint32(82)
-          w.string(obj.retired)
-        }
-
-        if ((obj.rules != null && obj.rules !== '')) {
-          w.uint32(90)
-          w.string(obj.rules)
-        }
-
-        if (obj.replaced != null && obj.replaced.length > 0) {
-          for (const value of obj.replaced) {
-            w.uint32(98)
-            w.string(value)
-          }
-        }
-
-        if (obj.uptime != null) {
-          w.uint32(106)
-          w.bytes(obj.uptime)
-        }
-
-        if (obj.recovery != null) {
-          w.uint32(114)
-          Recovery.codec().encode(obj.recovery, w)
-        }
-
-        if (obj.hasLeader != null) {
-          w.uint32(120)
-          w.bool(obj.hasLeader)
-        }
-
-        if (obj.majorities != null && obj.majorities.length > 0) {
-          for (const value of obj.majorities) {
-            w.uint32(130)
-            w.string(value)
-          }
-        }
-
-        if (obj.ancestors != null && obj.ancestors.length > 0) {
-          for (const value of obj.ancestors) {
-            w.uint32(138)
-            w.string(value)
-          }
-        }
-
-        if (obj.lastEntries != null && obj.lastEntries.length > 0) {
-          for (const value of obj.lastEntries) {
-            w.uint32(146)
-            LastEntry.codec().encode(value, w)
-          }
-        }
-
-        if (obj.precedence != null) {
-          w.uint32(154)
-          Precedence.codec().encode(obj.precedence, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          clusterId: noBytes,
-          configurationIndex: 0,
-          settled: false,
-          voters: [],
-          provisional: false,
-          willingness: 0,
-          accepts: [],
-          declines: [],
-          absorbed: [],
-          rules: '',
-          replaced: [],
-          majorities: [],
-          ancestors: [],
-          lastEntries: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.configurationIndex = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.settled = reader.bool()
-              break
-            }
-            case 4: {
-              if (opts.limits?.voters != null && obj.voters.length === opts.limits.voters) {
-                throw new MaxLengthError('Decode error - repeated field "voters" had too many elements')
-              }
-
-              obj.voters.push(reader.string())
-              break
-            }
-            case 5: {
-              obj.provisional = reader.bool()
-              break
-            }
-            case 6: {
-              obj.willingness = reader.uint32()
-              break
-            }
-            case 7: {
-              if (opts.limits?.accepts != null && obj.accepts.length === opts.limits.accepts) {
-                throw new MaxLengthError('Decode error - repeated field "accepts" had too many elements')
-              }
-
-              obj.accepts.push(reader.string())
-              break
-            }
-            case 8: {
-              if (opts.limits?.declines != null && obj.declines.length === opts.limits.declines) {
-                throw new MaxLengthError('Decode error - repeated field "declines" had too many elements')
-              }
-
-              obj.declines.push(reader.string())
-              break
-            }
-            case 9: {
-              if (opts.limits?.absorbed != null && obj.absorbed.length === opts.limits.absorbed) {
-                throw new MaxLengthError('Decode error - repeated field "absorbed" had too many elements')
-              }
-
-              obj.absorbed.push(reader.string())
-              break
-            }
-            case 10: {
-              obj.retired = reader.string()
-              break
-            }
-            case 11: {
-              obj.rules = reader.string()
-              break
-            }
-            case 12: {
-              if (opts.limits?.replaced != null && obj.replaced.length === opts.limits.replaced) {
-                throw new MaxLengthError('Decode error - repeated field "replaced" had too many elements')
-              }
-
-              obj.replaced.push(reader.string())
-              break
-            }
-            case 13: {
-              obj.uptime = reader.bytes()
-              break
-            }
-            case 14: {
-              obj.recovery = Recovery.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.recovery
-              })
-              break
-            }
-            case 15: {
-              obj.hasLeader = reader.bool()
-              break
-            }
-            case 16: {
-              if (opts.limits?.majorities != null && obj.majorities.length === opts.limits.majorities) {
-                throw new MaxLengthError('Decode error - repeated field "majorities" had too many elements')
-              }
-
-              obj.majorities.push(reader.string())
-              break
-            }
-            case 17: {
-              if (opts.limits?.ancestors != null && obj.ancestors.length === opts.limits.ancestors) {
-                throw new MaxLengthError('Decode error - repeated field "ancestors" had too many elements')
-              }
-
-              obj.ancestors.push(reader.string())
-              break
-            }
-            case 18: {
-              if (opts.limits?.lastEntries != null && obj.lastEntries.length === opts.limits.lastEntries) {
-                throw new MaxLengthError('Decode error - repeated field "lastEntries" had too many elements')
-              }
-
-              obj.lastEntries.push(LastEntry.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.lastEntries$
-              }))
-              break
-            }
-            case 19: {
-              obj.precedence = Precedence.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.precedence
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<GroupFacts>, w: FrameWriter): void {
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(10, obj.clusterId)
     }
 
-    return _codec
+    if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
+      w.varint(16, obj.configurationIndex)
+    }
+
+    if ((obj.settled != null && obj.settled !== false)) {
+      w.varint(24, obj.settled ? 1 : 0)
+    }
+
+    if (obj.voters != null && obj.voters.length > 0) {
+      for (const value of obj.voters) {
+        w.string(34, value)
+      }
+    }
+
+    if ((obj.provisional != null && obj.provisional !== false)) {
+      w.varint(40, obj.provisional ? 1 : 0)
+    }
+
+    if ((obj.willingness != null && obj.willingness !== 0)) {
+      w.varint(48, obj.willingness >>> 0)
+    }
+
+    if (obj.accepts != null && obj.accepts.length > 0) {
+      for (const value of obj.accepts) {
+        w.string(58, value)
+      }
+    }
+
+    if (obj.declines != null && obj.declines.length > 0) {
+      for (const value of obj.declines) {
+        w.string(66, value)
+      }
+    }
+
+    if (obj.absorbed != null && obj.absorbed.length > 0) {
+      for (const value of obj.absorbed) {
+        w.string(74, value)
+      }
+    }
+
+    if (obj.retired != null) {
+      w.string(82, obj.retired)
+    }
+
+    if ((obj.rules != null && obj.rules !== '')) {
+      w.string(90, obj.rules)
+    }
+
+    if (obj.replaced != null && obj.replaced.length > 0) {
+      for (const value of obj.replaced) {
+        w.string(98, value)
+      }
+    }
+
+    if (obj.uptime != null) {
+      w.bytes(106, obj.uptime)
+    }
+
+    if (obj.recovery != null) {
+      w.message(114, Recovery, obj.recovery)
+    }
+
+    if (obj.hasLeader != null) {
+      w.varint(120, obj.hasLeader ? 1 : 0)
+    }
+
+    if (obj.majorities != null && obj.majorities.length > 0) {
+      for (const value of obj.majorities) {
+        w.string(130, value)
+      }
+    }
+
+    if (obj.ancestors != null && obj.ancestors.length > 0) {
+      for (const value of obj.ancestors) {
+        w.string(138, value)
+      }
+    }
+
+    if (obj.lastEntries != null && obj.lastEntries.length > 0) {
+      for (const value of obj.lastEntries) {
+        w.message(146, LastEntry, value)
+      }
+    }
+
+    if (obj.precedence != null) {
+      w.message(154, Precedence, obj.precedence)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupFacts>['limits']): GroupFacts {
+    const obj: any = {
+      clusterId: noBytes,
+      configurationIndex: 0,
+      settled: false,
+      voters: [],
+      provisional: false,
+      willingness: 0,
+      accepts: [],
+      declines: [],
+      absorbed: [],
+      rules: '',
+      replaced: [],
+      majorities: [],
+      ancestors: [],
+      lastEntries: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.configurationIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.settled = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          if (limits?.voters != null && obj.voters.length === limits.voters) {
+            throw new RangeError('Decode error - repeated field "voters" had too many elements')
+          }
+
+          obj.voters.push(reader.string())
+          break
+        }
+        case 5: {
+          obj.provisional = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 6: {
+          obj.willingness = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 7: {
+          if (limits?.accepts != null && obj.accepts.length === limits.accepts) {
+            throw new RangeError('Decode error - repeated field "accepts" had too many elements')
+          }
+
+          obj.accepts.push(reader.string())
+          break
+        }
+        case 8: {
+          if (limits?.declines != null && obj.declines.length === limits.declines) {
+            throw new RangeError('Decode error - repeated field "declines" had too many elements')
+          }
+
+          obj.declines.push(reader.string())
+          break
+        }
+        case 9: {
+          if (limits?.absorbed != null && obj.absorbed.length === limits.absorbed) {
+            throw new RangeError('Decode error - repeated field "absorbed" had too many elements')
+          }
+
+          obj.absorbed.push(reader.string())
+          break
+        }
+        case 10: {
+          obj.retired = reader.string()
+          break
+        }
+        case 11: {
+          obj.rules = reader.string()
+          break
+        }
+        case 12: {
+          if (limits?.replaced != null && obj.replaced.length === limits.replaced) {
+            throw new RangeError('Decode error - repeated field "replaced" had too many elements')
+          }
+
+          obj.replaced.push(reader.string())
+          break
+        }
+        case 13: {
+          obj.uptime = reader.bytes()
+          break
+        }
+        case 14: {
+          obj.recovery = Recovery.read(reader, reader.enter(), limits?.recovery)
+          break
+        }
+        case 15: {
+          obj.hasLeader = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 16: {
+          if (limits?.majorities != null && obj.majorities.length === limits.majorities) {
+            throw new RangeError('Decode error - repeated field "majorities" had too many elements')
+          }
+
+          obj.majorities.push(reader.string())
+          break
+        }
+        case 17: {
+          if (limits?.ancestors != null && obj.ancestors.length === limits.ancestors) {
+            throw new RangeError('Decode error - repeated field "ancestors" had too many elements')
+          }
+
+          obj.ancestors.push(reader.string())
+          break
+        }
+        case 18: {
+          if (limits?.lastEntries != null && obj.lastEntries.length === limits.lastEntries) {
+            throw new RangeError('Decode error - repeated field "lastEntries" had too many elements')
+          }
+
+          obj.lastEntries.push(LastEntry.read(reader, reader.enter(), limits?.lastEntries$))
+          break
+        }
+        case 19: {
+          obj.precedence = Precedence.read(reader, reader.enter(), limits?.precedence)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<GroupFacts>): Uint8Array {
-    return encodeMessage(obj, GroupFacts.codec())
+    return encodeFrame(GroupFacts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupFacts>): GroupFacts {
-    return decodeMessage(buf, GroupFacts.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupFacts>): GroupFacts {
+    return GroupFacts.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11281,118 +7948,90 @@ export interface Precedence {
 }
 
 export namespace Precedence {
-  let _codec: Codec<Precedence>
-
-  export const codec = (): Codec<Precedence> => {
-    if (_codec == null) {
-      _codec = message<Precedence>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.founded != null && obj.founded !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.founded)
-        }
-
-        if (obj.restoredAt != null) {
-          w.uint32(16)
-          w.uint64Number(obj.restoredAt)
-        }
-
-        if (obj.waitsFor != null) {
-          w.uint32(26)
-          w.string(obj.waitsFor)
-        }
-
-        if ((obj.waitsToMerge != null && obj.waitsToMerge !== false)) {
-          w.uint32(32)
-          w.bool(obj.waitsToMerge)
-        }
-
-        if (obj.conflicts != null && obj.conflicts.length > 0) {
-          for (const value of obj.conflicts) {
-            w.uint32(42)
-            w.string(value)
-          }
-        }
-
-        if (obj.outlived != null && obj.outlived.length > 0) {
-          for (const value of obj.outlived) {
-            w.uint32(50)
-            w.string(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          founded: 0,
-          waitsToMerge: false,
-          conflicts: [],
-          outlived: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.founded = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.restoredAt = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.waitsFor = reader.string()
-              break
-            }
-            case 4: {
-              obj.waitsToMerge = reader.bool()
-              break
-            }
-            case 5: {
-              if (opts.limits?.conflicts != null && obj.conflicts.length === opts.limits.conflicts) {
-                throw new MaxLengthError('Decode error - repeated field "conflicts" had too many elements')
-              }
-
-              obj.conflicts.push(reader.string())
-              break
-            }
-            case 6: {
-              if (opts.limits?.outlived != null && obj.outlived.length === opts.limits.outlived) {
-                throw new MaxLengthError('Decode error - repeated field "outlived" had too many elements')
-              }
-
-              obj.outlived.push(reader.string())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Precedence>, w: FrameWriter): void {
+    if ((obj.founded != null && obj.founded !== 0)) {
+      w.varint(8, obj.founded)
     }
 
-    return _codec
+    if (obj.restoredAt != null) {
+      w.varint(16, obj.restoredAt)
+    }
+
+    if (obj.waitsFor != null) {
+      w.string(26, obj.waitsFor)
+    }
+
+    if ((obj.waitsToMerge != null && obj.waitsToMerge !== false)) {
+      w.varint(32, obj.waitsToMerge ? 1 : 0)
+    }
+
+    if (obj.conflicts != null && obj.conflicts.length > 0) {
+      for (const value of obj.conflicts) {
+        w.string(42, value)
+      }
+    }
+
+    if (obj.outlived != null && obj.outlived.length > 0) {
+      for (const value of obj.outlived) {
+        w.string(50, value)
+      }
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Precedence>['limits']): Precedence {
+    const obj: any = {
+      founded: 0,
+      waitsToMerge: false,
+      conflicts: [],
+      outlived: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.founded = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.restoredAt = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.waitsFor = reader.string()
+          break
+        }
+        case 4: {
+          obj.waitsToMerge = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 5: {
+          if (limits?.conflicts != null && obj.conflicts.length === limits.conflicts) {
+            throw new RangeError('Decode error - repeated field "conflicts" had too many elements')
+          }
+
+          obj.conflicts.push(reader.string())
+          break
+        }
+        case 6: {
+          if (limits?.outlived != null && obj.outlived.length === limits.outlived) {
+            throw new RangeError('Decode error - repeated field "outlived" had too many elements')
+          }
+
+          obj.outlived.push(reader.string())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Precedence>): Uint8Array {
-    return encodeMessage(obj, Precedence.codec())
+    return encodeFrame(Precedence, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Precedence>): Precedence {
-    return decodeMessage(buf, Precedence.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Precedence>): Precedence {
+    return Precedence.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11402,68 +8041,44 @@ export interface LastEntry {
 }
 
 export namespace LastEntry {
-  let _codec: Codec<LastEntry>
-
-  export const codec = (): Codec<LastEntry> => {
-    if (_codec == null) {
-      _codec = message<LastEntry>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.clusterId != null && obj.clusterId !== '')) {
-          w.uint32(10)
-          w.string(obj.clusterId)
-        }
-
-        if ((obj.time != null && obj.time !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.time)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          clusterId: '',
-          time: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.clusterId = reader.string()
-              break
-            }
-            case 2: {
-              obj.time = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LastEntry>, w: FrameWriter): void {
+    if ((obj.clusterId != null && obj.clusterId !== '')) {
+      w.string(10, obj.clusterId)
     }
 
-    return _codec
+    if ((obj.time != null && obj.time !== 0)) {
+      w.varint(16, obj.time)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LastEntry>['limits']): LastEntry {
+    const obj: any = {
+      clusterId: '',
+      time: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.clusterId = reader.string()
+          break
+        }
+        case 2: {
+          obj.time = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LastEntry>): Uint8Array {
-    return encodeMessage(obj, LastEntry.codec())
+    return encodeFrame(LastEntry, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LastEntry>): LastEntry {
-    return decodeMessage(buf, LastEntry.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LastEntry>): LastEntry {
+    return LastEntry.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11474,78 +8089,53 @@ export interface Recovery {
 }
 
 export namespace Recovery {
-  let _codec: Codec<Recovery>
-
-  export const codec = (): Codec<Recovery> => {
-    if (_codec == null) {
-      _codec = message<Recovery>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.from != null && obj.from !== '')) {
-          w.uint32(10)
-          w.string(obj.from)
-        }
-
-        if ((obj.founder != null && obj.founder !== '')) {
-          w.uint32(18)
-          w.string(obj.founder)
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.index)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          from: '',
-          founder: '',
-          index: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.from = reader.string()
-              break
-            }
-            case 2: {
-              obj.founder = reader.string()
-              break
-            }
-            case 3: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Recovery>, w: FrameWriter): void {
+    if ((obj.from != null && obj.from !== '')) {
+      w.string(10, obj.from)
     }
 
-    return _codec
+    if ((obj.founder != null && obj.founder !== '')) {
+      w.string(18, obj.founder)
+    }
+
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(24, obj.index)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Recovery>['limits']): Recovery {
+    const obj: any = {
+      from: '',
+      founder: '',
+      index: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.from = reader.string()
+          break
+        }
+        case 2: {
+          obj.founder = reader.string()
+          break
+        }
+        case 3: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Recovery>): Uint8Array {
-    return encodeMessage(obj, Recovery.codec())
+    return encodeFrame(Recovery, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Recovery>): Recovery {
-    return decodeMessage(buf, Recovery.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Recovery>): Recovery {
+    return Recovery.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11555,67 +8145,43 @@ export interface ReadSnapshot {
 }
 
 export namespace ReadSnapshot {
-  let _codec: Codec<ReadSnapshot>
-
-  export const codec = (): Codec<ReadSnapshot> => {
-    if (_codec == null) {
-      _codec = message<ReadSnapshot>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.id != null) {
-          w.uint32(10)
-          w.string(obj.id)
-        }
-
-        if ((obj.chunk != null && obj.chunk !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.chunk)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          chunk: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.id = reader.string()
-              break
-            }
-            case 2: {
-              obj.chunk = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<ReadSnapshot>, w: FrameWriter): void {
+    if (obj.id != null) {
+      w.string(10, obj.id)
     }
 
-    return _codec
+    if ((obj.chunk != null && obj.chunk !== 0)) {
+      w.varint(16, obj.chunk >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadSnapshot>['limits']): ReadSnapshot {
+    const obj: any = {
+      chunk: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.id = reader.string()
+          break
+        }
+        case 2: {
+          obj.chunk = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<ReadSnapshot>): Uint8Array {
-    return encodeMessage(obj, ReadSnapshot.codec())
+    return encodeFrame(ReadSnapshot, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadSnapshot>): ReadSnapshot {
-    return decodeMessage(buf, ReadSnapshot.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadSnapshot>): ReadSnapshot {
+    return ReadSnapshot.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11629,108 +8195,80 @@ export interface BackupPiece {
 }
 
 export namespace BackupPiece {
-  let _codec: Codec<BackupPiece>
-
-  export const codec = (): Codec<BackupPiece> => {
-    if (_codec == null) {
-      _codec = message<BackupPiece>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.pool != null && obj.pool !== '')) {
-          w.uint32(10)
-          w.string(obj.pool)
-        }
-
-        if ((obj.name != null && obj.name !== '')) {
-          w.uint32(18)
-          w.string(obj.name)
-        }
-
-        if ((obj.ticket != null && obj.ticket !== '')) {
-          w.uint32(26)
-          w.string(obj.ticket)
-        }
-
-        if ((obj.position != null && obj.position !== 0)) {
-          w.uint32(32)
-          w.uint32(obj.position)
-        }
-
-        if ((obj.data != null && obj.data.byteLength > 0)) {
-          w.uint32(42)
-          w.bytes(obj.data)
-        }
-
-        if ((obj.last != null && obj.last !== false)) {
-          w.uint32(48)
-          w.bool(obj.last)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          pool: '',
-          name: '',
-          ticket: '',
-          position: 0,
-          data: noBytes,
-          last: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.pool = reader.string()
-              break
-            }
-            case 2: {
-              obj.name = reader.string()
-              break
-            }
-            case 3: {
-              obj.ticket = reader.string()
-              break
-            }
-            case 4: {
-              obj.position = reader.uint32()
-              break
-            }
-            case 5: {
-              obj.data = reader.bytes()
-              break
-            }
-            case 6: {
-              obj.last = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<BackupPiece>, w: FrameWriter): void {
+    if ((obj.pool != null && obj.pool !== '')) {
+      w.string(10, obj.pool)
     }
 
-    return _codec
+    if ((obj.name != null && obj.name !== '')) {
+      w.string(18, obj.name)
+    }
+
+    if ((obj.ticket != null && obj.ticket !== '')) {
+      w.string(26, obj.ticket)
+    }
+
+    if ((obj.position != null && obj.position !== 0)) {
+      w.varint(32, obj.position >>> 0)
+    }
+
+    if ((obj.data != null && obj.data.byteLength > 0)) {
+      w.bytes(42, obj.data)
+    }
+
+    if ((obj.last != null && obj.last !== false)) {
+      w.varint(48, obj.last ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BackupPiece>['limits']): BackupPiece {
+    const obj: any = {
+      pool: '',
+      name: '',
+      ticket: '',
+      position: 0,
+      data: noBytes,
+      last: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.pool = reader.string()
+          break
+        }
+        case 2: {
+          obj.name = reader.string()
+          break
+        }
+        case 3: {
+          obj.ticket = reader.string()
+          break
+        }
+        case 4: {
+          obj.position = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 5: {
+          obj.data = reader.bytes()
+          break
+        }
+        case 6: {
+          obj.last = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<BackupPiece>): Uint8Array {
-    return encodeMessage(obj, BackupPiece.codec())
+    return encodeFrame(BackupPiece, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BackupPiece>): BackupPiece {
-    return decodeMessage(buf, BackupPiece.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<BackupPiece>): BackupPiece {
+    return BackupPiece.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11740,68 +8278,44 @@ export interface SnapshotPart {
 }
 
 export namespace SnapshotPart {
-  let _codec: Codec<SnapshotPart>
-
-  export const codec = (): Codec<SnapshotPart> => {
-    if (_codec == null) {
-      _codec = message<SnapshotPart>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.manifest != null && obj.manifest !== '')) {
-          w.uint32(10)
-          w.string(obj.manifest)
-        }
-
-        if ((obj.data != null && obj.data.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.data)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          manifest: '',
-          data: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.manifest = reader.string()
-              break
-            }
-            case 2: {
-              obj.data = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<SnapshotPart>, w: FrameWriter): void {
+    if ((obj.manifest != null && obj.manifest !== '')) {
+      w.string(10, obj.manifest)
     }
 
-    return _codec
+    if ((obj.data != null && obj.data.byteLength > 0)) {
+      w.bytes(18, obj.data)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SnapshotPart>['limits']): SnapshotPart {
+    const obj: any = {
+      manifest: '',
+      data: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.manifest = reader.string()
+          break
+        }
+        case 2: {
+          obj.data = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<SnapshotPart>): Uint8Array {
-    return encodeMessage(obj, SnapshotPart.codec())
+    return encodeFrame(SnapshotPart, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<SnapshotPart>): SnapshotPart {
-    return decodeMessage(buf, SnapshotPart.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<SnapshotPart>): SnapshotPart {
+    return SnapshotPart.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11812,90 +8326,65 @@ export interface LeaderLoad {
 }
 
 export namespace LeaderLoad {
-  let _codec: Codec<LeaderLoad>
-
-  export const codec = (): Codec<LeaderLoad> => {
-    if (_codec == null) {
-      _codec = message<LeaderLoad>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.leads != null && obj.leads !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.leads)
-        }
-
-        if (obj.groups != null && obj.groups.length > 0) {
-          for (const value of obj.groups) {
-            w.uint32(18)
-            w.bytes(value)
-          }
-        }
-
-        if (obj.chosen != null && obj.chosen.length > 0) {
-          for (const value of obj.chosen) {
-            w.uint32(26)
-            w.bytes(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          leads: 0,
-          groups: [],
-          chosen: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.leads = reader.uint32()
-              break
-            }
-            case 2: {
-              if (opts.limits?.groups != null && obj.groups.length === opts.limits.groups) {
-                throw new MaxLengthError('Decode error - repeated field "groups" had too many elements')
-              }
-
-              obj.groups.push(reader.bytes())
-              break
-            }
-            case 3: {
-              if (opts.limits?.chosen != null && obj.chosen.length === opts.limits.chosen) {
-                throw new MaxLengthError('Decode error - repeated field "chosen" had too many elements')
-              }
-
-              obj.chosen.push(reader.bytes())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LeaderLoad>, w: FrameWriter): void {
+    if ((obj.leads != null && obj.leads !== 0)) {
+      w.varint(8, obj.leads >>> 0)
     }
 
-    return _codec
+    if (obj.groups != null && obj.groups.length > 0) {
+      for (const value of obj.groups) {
+        w.bytes(18, value)
+      }
+    }
+
+    if (obj.chosen != null && obj.chosen.length > 0) {
+      for (const value of obj.chosen) {
+        w.bytes(26, value)
+      }
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaderLoad>['limits']): LeaderLoad {
+    const obj: any = {
+      leads: 0,
+      groups: [],
+      chosen: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.leads = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          if (limits?.groups != null && obj.groups.length === limits.groups) {
+            throw new RangeError('Decode error - repeated field "groups" had too many elements')
+          }
+
+          obj.groups.push(reader.bytes())
+          break
+        }
+        case 3: {
+          if (limits?.chosen != null && obj.chosen.length === limits.chosen) {
+            throw new RangeError('Decode error - repeated field "chosen" had too many elements')
+          }
+
+          obj.chosen.push(reader.bytes())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LeaderLoad>): Uint8Array {
-    return encodeMessage(obj, LeaderLoad.codec())
+    return encodeFrame(LeaderLoad, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaderLoad>): LeaderLoad {
-    return decodeMessage(buf, LeaderLoad.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaderLoad>): LeaderLoad {
+    return LeaderLoad.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11905,68 +8394,44 @@ export interface DiskReport {
 }
 
 export namespace DiskReport {
-  let _codec: Codec<DiskReport>
-
-  export const codec = (): Codec<DiskReport> => {
-    if (_codec == null) {
-      _codec = message<DiskReport>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.freeBytes != null && obj.freeBytes !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.freeBytes)
-        }
-
-        if ((obj.reserveBytes != null && obj.reserveBytes !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.reserveBytes)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          freeBytes: 0,
-          reserveBytes: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.freeBytes = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.reserveBytes = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<DiskReport>, w: FrameWriter): void {
+    if ((obj.freeBytes != null && obj.freeBytes !== 0)) {
+      w.varint(8, obj.freeBytes)
     }
 
-    return _codec
+    if ((obj.reserveBytes != null && obj.reserveBytes !== 0)) {
+      w.varint(16, obj.reserveBytes)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<DiskReport>['limits']): DiskReport {
+    const obj: any = {
+      freeBytes: 0,
+      reserveBytes: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.freeBytes = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.reserveBytes = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<DiskReport>): Uint8Array {
-    return encodeMessage(obj, DiskReport.codec())
+    return encodeFrame(DiskReport, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<DiskReport>): DiskReport {
-    return decodeMessage(buf, DiskReport.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<DiskReport>): DiskReport {
+    return DiskReport.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -11978,132 +8443,85 @@ export interface PoolQuestion {
 }
 
 export namespace PoolQuestion {
-  let _codec: Codec<PoolQuestion>
-
-  export const codec = (): Codec<PoolQuestion> => {
-    if (_codec == null) {
-      _codec = message<PoolQuestion>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.pool != null && obj.pool !== '')) {
-          w.uint32(10)
-          w.string(obj.pool)
-        }
-
-        if (obj.probe != null) {
-          w.uint32(16)
-          w.bool(obj.probe)
-        }
-
-        if (obj.drain != null) {
-          w.uint32(26)
-          w.string(obj.drain)
-        }
-
-        if (obj.leave != null) {
-          w.uint32(34)
-          w.string(obj.leave)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          pool: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.pool = reader.string()
-              break
-            }
-            case 2: {
-              obj.probe = reader.bool()
-              break
-            }
-            case 3: {
-              obj.drain = reader.string()
-              break
-            }
-            case 4: {
-              obj.leave = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<PoolQuestion>, w: FrameWriter): void {
+    if ((obj.pool != null && obj.pool !== '')) {
+      w.string(10, obj.pool)
     }
 
-    return _codec
+    if (obj.probe != null) {
+      w.varint(16, obj.probe ? 1 : 0)
+    }
+
+    if (obj.drain != null) {
+      w.string(26, obj.drain)
+    }
+
+    if (obj.leave != null) {
+      w.string(34, obj.leave)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PoolQuestion>['limits']): PoolQuestion {
+    const obj: any = {
+      pool: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.pool = reader.string()
+          break
+        }
+        case 2: {
+          obj.probe = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 3: {
+          obj.drain = reader.string()
+          break
+        }
+        case 4: {
+          obj.leave = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<PoolQuestion>): Uint8Array {
-    return encodeMessage(obj, PoolQuestion.codec())
+    return encodeFrame(PoolQuestion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PoolQuestion>): PoolQuestion {
-    return decodeMessage(buf, PoolQuestion.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<PoolQuestion>): PoolQuestion {
+    return PoolQuestion.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface SafeToStop {}
 
 export namespace SafeToStop {
-  let _codec: Codec<SafeToStop>
+  export function write (obj: Partial<SafeToStop>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<SafeToStop> => {
-    if (_codec == null) {
-      _codec = message<SafeToStop>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SafeToStop>['limits']): SafeToStop {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<SafeToStop>): Uint8Array {
-    return encodeMessage(obj, SafeToStop.codec())
+    return encodeFrame(SafeToStop, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<SafeToStop>): SafeToStop {
-    return decodeMessage(buf, SafeToStop.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<SafeToStop>): SafeToStop {
+    return SafeToStop.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -12116,110 +8534,83 @@ export interface Outstanding {
 }
 
 export namespace Outstanding {
-  let _codec: Codec<Outstanding>
-
-  export const codec = (): Codec<Outstanding> => {
-    if (_codec == null) {
-      _codec = message<Outstanding>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.missing != null && obj.missing.length > 0) {
-          for (const value of obj.missing) {
-            w.uint32(10)
-            w.string(value)
-          }
-        }
-
-        if ((obj.copies != null && obj.copies !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.copies)
-        }
-
-        if (obj.alarms != null && obj.alarms.length > 0) {
-          for (const value of obj.alarms) {
-            w.uint32(26)
-            w.string(value)
-          }
-        }
-
-        if ((obj.isMember != null && obj.isMember !== false)) {
-          w.uint32(32)
-          w.bool(obj.isMember)
-        }
-
-        if ((obj.isKnown != null && obj.isKnown !== false)) {
-          w.uint32(40)
-          w.bool(obj.isKnown)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          missing: [],
-          copies: 0,
-          alarms: [],
-          isMember: false,
-          isKnown: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.missing != null && obj.missing.length === opts.limits.missing) {
-                throw new MaxLengthError('Decode error - repeated field "missing" had too many elements')
-              }
-
-              obj.missing.push(reader.string())
-              break
-            }
-            case 2: {
-              obj.copies = reader.uint32()
-              break
-            }
-            case 3: {
-              if (opts.limits?.alarms != null && obj.alarms.length === opts.limits.alarms) {
-                throw new MaxLengthError('Decode error - repeated field "alarms" had too many elements')
-              }
-
-              obj.alarms.push(reader.string())
-              break
-            }
-            case 4: {
-              obj.isMember = reader.bool()
-              break
-            }
-            case 5: {
-              obj.isKnown = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Outstanding>, w: FrameWriter): void {
+    if (obj.missing != null && obj.missing.length > 0) {
+      for (const value of obj.missing) {
+        w.string(10, value)
+      }
     }
 
-    return _codec
+    if ((obj.copies != null && obj.copies !== 0)) {
+      w.varint(16, obj.copies >>> 0)
+    }
+
+    if (obj.alarms != null && obj.alarms.length > 0) {
+      for (const value of obj.alarms) {
+        w.string(26, value)
+      }
+    }
+
+    if ((obj.isMember != null && obj.isMember !== false)) {
+      w.varint(32, obj.isMember ? 1 : 0)
+    }
+
+    if ((obj.isKnown != null && obj.isKnown !== false)) {
+      w.varint(40, obj.isKnown ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Outstanding>['limits']): Outstanding {
+    const obj: any = {
+      missing: [],
+      copies: 0,
+      alarms: [],
+      isMember: false,
+      isKnown: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.missing != null && obj.missing.length === limits.missing) {
+            throw new RangeError('Decode error - repeated field "missing" had too many elements')
+          }
+
+          obj.missing.push(reader.string())
+          break
+        }
+        case 2: {
+          obj.copies = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          if (limits?.alarms != null && obj.alarms.length === limits.alarms) {
+            throw new RangeError('Decode error - repeated field "alarms" had too many elements')
+          }
+
+          obj.alarms.push(reader.string())
+          break
+        }
+        case 4: {
+          obj.isMember = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 5: {
+          obj.isKnown = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Outstanding>): Uint8Array {
-    return encodeMessage(obj, Outstanding.codec())
+    return encodeFrame(Outstanding, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Outstanding>): Outstanding {
-    return decodeMessage(buf, Outstanding.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Outstanding>): Outstanding {
+    return Outstanding.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -12228,58 +8619,35 @@ export interface Compact {
 }
 
 export namespace Compact {
-  let _codec: Codec<Compact>
+  export function write (obj: Partial<Compact>, w: FrameWriter): void {
+    if ((obj.start != null && obj.start !== false)) {
+      w.varint(8, obj.start ? 1 : 0)
+    }
+  }
 
-  export const codec = (): Codec<Compact> => {
-    if (_codec == null) {
-      _codec = message<Compact>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.start != null && obj.start !== false)) {
-          w.uint32(8)
-          w.bool(obj.start)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          start: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.start = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Compact>['limits']): Compact {
+    const obj: any = {
+      start: false
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.start = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Compact>): Uint8Array {
-    return encodeMessage(obj, Compact.codec())
+    return encodeFrame(Compact, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Compact>): Compact {
-    return decodeMessage(buf, Compact.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Compact>): Compact {
+    return Compact.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -12295,128 +8663,96 @@ export interface CompactionState {
 }
 
 export namespace CompactionState {
-  let _codec: Codec<CompactionState>
-
-  export const codec = (): Codec<CompactionState> => {
-    if (_codec == null) {
-      _codec = message<CompactionState>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.running != null && obj.running !== false)) {
-          w.uint32(8)
-          w.bool(obj.running)
-        }
-
-        if ((obj.phase != null && obj.phase !== '')) {
-          w.uint32(18)
-          w.string(obj.phase)
-        }
-
-        if ((obj.done != null && obj.done !== 0)) {
-          w.uint32(24)
-          w.uint32(obj.done)
-        }
-
-        if ((obj.total != null && obj.total !== 0)) {
-          w.uint32(32)
-          w.uint32(obj.total)
-        }
-
-        if ((obj.bytesBefore != null && obj.bytesBefore !== 0)) {
-          w.uint32(40)
-          w.uint64Number(obj.bytesBefore)
-        }
-
-        if ((obj.bytesAfter != null && obj.bytesAfter !== 0)) {
-          w.uint32(48)
-          w.uint64Number(obj.bytesAfter)
-        }
-
-        if (obj.error != null) {
-          w.uint32(58)
-          w.string(obj.error)
-        }
-
-        if (obj.held != null) {
-          w.uint32(66)
-          HeldSpace.codec().encode(obj.held, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          running: false,
-          phase: '',
-          done: 0,
-          total: 0,
-          bytesBefore: 0,
-          bytesAfter: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.running = reader.bool()
-              break
-            }
-            case 2: {
-              obj.phase = reader.string()
-              break
-            }
-            case 3: {
-              obj.done = reader.uint32()
-              break
-            }
-            case 4: {
-              obj.total = reader.uint32()
-              break
-            }
-            case 5: {
-              obj.bytesBefore = reader.uint64Number()
-              break
-            }
-            case 6: {
-              obj.bytesAfter = reader.uint64Number()
-              break
-            }
-            case 7: {
-              obj.error = reader.string()
-              break
-            }
-            case 8: {
-              obj.held = HeldSpace.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.held
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<CompactionState>, w: FrameWriter): void {
+    if ((obj.running != null && obj.running !== false)) {
+      w.varint(8, obj.running ? 1 : 0)
     }
 
-    return _codec
+    if ((obj.phase != null && obj.phase !== '')) {
+      w.string(18, obj.phase)
+    }
+
+    if ((obj.done != null && obj.done !== 0)) {
+      w.varint(24, obj.done >>> 0)
+    }
+
+    if ((obj.total != null && obj.total !== 0)) {
+      w.varint(32, obj.total >>> 0)
+    }
+
+    if ((obj.bytesBefore != null && obj.bytesBefore !== 0)) {
+      w.varint(40, obj.bytesBefore)
+    }
+
+    if ((obj.bytesAfter != null && obj.bytesAfter !== 0)) {
+      w.varint(48, obj.bytesAfter)
+    }
+
+    if (obj.error != null) {
+      w.string(58, obj.error)
+    }
+
+    if (obj.held != null) {
+      w.message(66, HeldSpace, obj.held)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CompactionState>['limits']): CompactionState {
+    const obj: any = {
+      running: false,
+      phase: '',
+      done: 0,
+      total: 0,
+      bytesBefore: 0,
+      bytesAfter: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.running = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 2: {
+          obj.phase = reader.string()
+          break
+        }
+        case 3: {
+          obj.done = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 4: {
+          obj.total = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 5: {
+          obj.bytesBefore = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 6: {
+          obj.bytesAfter = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 7: {
+          obj.error = reader.string()
+          break
+        }
+        case 8: {
+          obj.held = HeldSpace.read(reader, reader.enter(), limits?.held)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<CompactionState>): Uint8Array {
-    return encodeMessage(obj, CompactionState.codec())
+    return encodeFrame(CompactionState, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CompactionState>): CompactionState {
-    return decodeMessage(buf, CompactionState.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<CompactionState>): CompactionState {
+    return CompactionState.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -12426,74 +8762,50 @@ export interface HeldSpace {
 }
 
 export namespace HeldSpace {
-  let _codec: Codec<HeldSpace>
-
-  export const codec = (): Codec<HeldSpace> => {
-    if (_codec == null) {
-      _codec = message<HeldSpace>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.bytes != null && obj.bytes !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.bytes)
-        }
-
-        if (obj.namespaces != null && obj.namespaces.length > 0) {
-          for (const value of obj.namespaces) {
-            w.uint32(18)
-            w.string(value)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          bytes: 0,
-          namespaces: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.bytes = reader.uint64Number()
-              break
-            }
-            case 2: {
-              if (opts.limits?.namespaces != null && obj.namespaces.length === opts.limits.namespaces) {
-                throw new MaxLengthError('Decode error - repeated field "namespaces" had too many elements')
-              }
-
-              obj.namespaces.push(reader.string())
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<HeldSpace>, w: FrameWriter): void {
+    if ((obj.bytes != null && obj.bytes !== 0)) {
+      w.varint(8, obj.bytes)
     }
 
-    return _codec
+    if (obj.namespaces != null && obj.namespaces.length > 0) {
+      for (const value of obj.namespaces) {
+        w.string(18, value)
+      }
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<HeldSpace>['limits']): HeldSpace {
+    const obj: any = {
+      bytes: 0,
+      namespaces: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.bytes = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          if (limits?.namespaces != null && obj.namespaces.length === limits.namespaces) {
+            throw new RangeError('Decode error - repeated field "namespaces" had too many elements')
+          }
+
+          obj.namespaces.push(reader.string())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<HeldSpace>): Uint8Array {
-    return encodeMessage(obj, HeldSpace.codec())
+    return encodeFrame(HeldSpace, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HeldSpace>): HeldSpace {
-    return decodeMessage(buf, HeldSpace.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<HeldSpace>): HeldSpace {
+    return HeldSpace.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -12502,58 +8814,35 @@ export interface Formation {
 }
 
 export namespace Formation {
-  let _codec: Codec<Formation>
+  export function write (obj: Partial<Formation>, w: FrameWriter): void {
+    if ((obj.message != null && obj.message.byteLength > 0)) {
+      w.bytes(10, obj.message)
+    }
+  }
 
-  export const codec = (): Codec<Formation> => {
-    if (_codec == null) {
-      _codec = message<Formation>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.message != null && obj.message.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.message)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          message: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.message = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Formation>['limits']): Formation {
+    const obj: any = {
+      message: noBytes
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.message = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Formation>): Uint8Array {
-    return encodeMessage(obj, Formation.codec())
+    return encodeFrame(Formation, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Formation>): Formation {
-    return decodeMessage(buf, Formation.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Formation>): Formation {
+    return Formation.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -12562,57 +8851,34 @@ export interface Removed {
 }
 
 export namespace Removed {
-  let _codec: Codec<Removed>
+  export function write (obj: Partial<Removed>, w: FrameWriter): void {
+    if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
+      w.varint(8, obj.configurationIndex)
+    }
+  }
 
-  export const codec = (): Codec<Removed> => {
-    if (_codec == null) {
-      _codec = message<Removed>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.configurationIndex)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          configurationIndex: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.configurationIndex = reader.uint64Number()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Removed>['limits']): Removed {
+    const obj: any = {
+      configurationIndex: 0
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.configurationIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Removed>): Uint8Array {
-    return encodeMessage(obj, Removed.codec())
+    return encodeFrame(Removed, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Removed>): Removed {
-    return decodeMessage(buf, Removed.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Removed>): Removed {
+    return Removed.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }

@@ -1,9 +1,10 @@
 // @ts-nocheck
 /* eslint-disable require-yield */
 
-import { decodeMessage, encodeMessage, MaxLengthError, message } from 'protons-runtime'
-import type { Codec, DecodeOptions } from 'protons-runtime'
-import type { Uint8ArrayList } from 'uint8arraylist'
+import { FrameReader, mapEnum } from '../../stream/reader.js'
+import { encodeFrame } from '../../stream/writer.js'
+import type { FrameWriter } from '../../stream/writer.js'
+import type { DecodeOptions } from 'protons-runtime'
 
 const noBytes = new Uint8Array(0)
 
@@ -21,165 +22,113 @@ export interface LinkFrame {
 }
 
 export namespace LinkFrame {
-  let _codec: Codec<LinkFrame>
-
-  export const codec = (): Codec<LinkFrame> => {
-    if (_codec == null) {
-      _codec = message<LinkFrame>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.hello != null) {
-          w.uint32(10)
-          LinkHello.codec().encode(obj.hello, w)
-        }
-
-        if (obj.batches != null && obj.batches.length > 0) {
-          for (const value of obj.batches) {
-            w.uint32(18)
-            GroupBatch.codec().encode(value, w)
-          }
-        }
-
-        if (obj.refusal != null) {
-          w.uint32(26)
-          LinkRefusal.codec().encode(obj.refusal, w)
-        }
-
-        if (obj.ping != null) {
-          w.uint32(34)
-          Ping.codec().encode(obj.ping, w)
-        }
-
-        if (obj.sealed != null) {
-          w.uint32(42)
-          SealedBoxes.codec().encode(obj.sealed, w)
-        }
-
-        if (obj.offer != null) {
-          w.uint32(82)
-          Offer.codec().encode(obj.offer, w)
-        }
-
-        if (obj.accept != null) {
-          w.uint32(90)
-          Accept.codec().encode(obj.accept, w)
-        }
-
-        if (obj.chunk != null) {
-          w.uint32(98)
-          Chunk.codec().encode(obj.chunk, w)
-        }
-
-        if (obj.ack != null) {
-          w.uint32(106)
-          Ack.codec().encode(obj.ack, w)
-        }
-
-        if (obj.done != null) {
-          w.uint32(114)
-          Done.codec().encode(obj.done, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          batches: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.hello = LinkHello.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.hello
-              })
-              break
-            }
-            case 2: {
-              if (opts.limits?.batches != null && obj.batches.length === opts.limits.batches) {
-                throw new MaxLengthError('Decode error - repeated field "batches" had too many elements')
-              }
-
-              obj.batches.push(GroupBatch.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.batches$
-              }))
-              break
-            }
-            case 3: {
-              obj.refusal = LinkRefusal.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.refusal
-              })
-              break
-            }
-            case 4: {
-              obj.ping = Ping.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.ping
-              })
-              break
-            }
-            case 5: {
-              obj.sealed = SealedBoxes.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.sealed
-              })
-              break
-            }
-            case 10: {
-              obj.offer = Offer.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.offer
-              })
-              break
-            }
-            case 11: {
-              obj.accept = Accept.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.accept
-              })
-              break
-            }
-            case 12: {
-              obj.chunk = Chunk.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.chunk
-              })
-              break
-            }
-            case 13: {
-              obj.ack = Ack.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.ack
-              })
-              break
-            }
-            case 14: {
-              obj.done = Done.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.done
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LinkFrame>, w: FrameWriter): void {
+    if (obj.hello != null) {
+      w.message(10, LinkHello, obj.hello)
     }
 
-    return _codec
+    if (obj.batches != null && obj.batches.length > 0) {
+      for (const value of obj.batches) {
+        w.message(18, GroupBatch, value)
+      }
+    }
+
+    if (obj.refusal != null) {
+      w.message(26, LinkRefusal, obj.refusal)
+    }
+
+    if (obj.ping != null) {
+      w.message(34, Ping, obj.ping)
+    }
+
+    if (obj.sealed != null) {
+      w.message(42, SealedBoxes, obj.sealed)
+    }
+
+    if (obj.offer != null) {
+      w.message(82, Offer, obj.offer)
+    }
+
+    if (obj.accept != null) {
+      w.message(90, Accept, obj.accept)
+    }
+
+    if (obj.chunk != null) {
+      w.message(98, Chunk, obj.chunk)
+    }
+
+    if (obj.ack != null) {
+      w.message(106, Ack, obj.ack)
+    }
+
+    if (obj.done != null) {
+      w.message(114, Done, obj.done)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LinkFrame>['limits']): LinkFrame {
+    const obj: any = {
+      batches: []
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.hello = LinkHello.read(reader, reader.enter(), limits?.hello)
+          break
+        }
+        case 2: {
+          if (limits?.batches != null && obj.batches.length === limits.batches) {
+            throw new RangeError('Decode error - repeated field "batches" had too many elements')
+          }
+
+          obj.batches.push(GroupBatch.read(reader, reader.enter(), limits?.batches$))
+          break
+        }
+        case 3: {
+          obj.refusal = LinkRefusal.read(reader, reader.enter(), limits?.refusal)
+          break
+        }
+        case 4: {
+          obj.ping = Ping.read(reader, reader.enter(), limits?.ping)
+          break
+        }
+        case 5: {
+          obj.sealed = SealedBoxes.read(reader, reader.enter(), limits?.sealed)
+          break
+        }
+        case 10: {
+          obj.offer = Offer.read(reader, reader.enter(), limits?.offer)
+          break
+        }
+        case 11: {
+          obj.accept = Accept.read(reader, reader.enter(), limits?.accept)
+          break
+        }
+        case 12: {
+          obj.chunk = Chunk.read(reader, reader.enter(), limits?.chunk)
+          break
+        }
+        case 13: {
+          obj.ack = Ack.read(reader, reader.enter(), limits?.ack)
+          break
+        }
+        case 14: {
+          obj.done = Done.read(reader, reader.enter(), limits?.done)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LinkFrame>): Uint8Array {
-    return encodeMessage(obj, LinkFrame.codec())
+    return encodeFrame(LinkFrame, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LinkFrame>): LinkFrame {
-    return decodeMessage(buf, LinkFrame.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LinkFrame>): LinkFrame {
+    return LinkFrame.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -191,87 +140,61 @@ export interface LinkHello {
 }
 
 export namespace LinkHello {
-  let _codec: Codec<LinkHello>
-
-  export const codec = (): Codec<LinkHello> => {
-    if (_codec == null) {
-      _codec = message<LinkHello>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.major != null && obj.major !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.major)
-        }
-
-        if ((obj.minor != null && obj.minor !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.minor)
-        }
-
-        if ((obj.lane != null && obj.lane !== 0)) {
-          w.uint32(24)
-          w.uint32(obj.lane)
-        }
-
-        if (obj.salt != null) {
-          w.uint32(34)
-          w.bytes(obj.salt)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          major: 0,
-          minor: 0,
-          lane: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.major = reader.uint32()
-              break
-            }
-            case 2: {
-              obj.minor = reader.uint32()
-              break
-            }
-            case 3: {
-              obj.lane = reader.uint32()
-              break
-            }
-            case 4: {
-              obj.salt = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LinkHello>, w: FrameWriter): void {
+    if ((obj.major != null && obj.major !== 0)) {
+      w.varint(8, obj.major >>> 0)
     }
 
-    return _codec
+    if ((obj.minor != null && obj.minor !== 0)) {
+      w.varint(16, obj.minor >>> 0)
+    }
+
+    if ((obj.lane != null && obj.lane !== 0)) {
+      w.varint(24, obj.lane >>> 0)
+    }
+
+    if (obj.salt != null) {
+      w.bytes(34, obj.salt)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LinkHello>['limits']): LinkHello {
+    const obj: any = {
+      major: 0,
+      minor: 0,
+      lane: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.major = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.minor = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          obj.lane = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 4: {
+          obj.salt = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LinkHello>): Uint8Array {
-    return encodeMessage(obj, LinkHello.codec())
+    return encodeFrame(LinkHello, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LinkHello>): LinkHello {
-    return decodeMessage(buf, LinkHello.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LinkHello>): LinkHello {
+    return LinkHello.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -280,66 +203,41 @@ export interface SealedBoxes {
 }
 
 export namespace SealedBoxes {
-  let _codec: Codec<SealedBoxes>
+  export function write (obj: Partial<SealedBoxes>, w: FrameWriter): void {
+    if (obj.boxes != null && obj.boxes.length > 0) {
+      for (const value of obj.boxes) {
+        w.message(10, SealedBox, value)
+      }
+    }
+  }
 
-  export const codec = (): Codec<SealedBoxes> => {
-    if (_codec == null) {
-      _codec = message<SealedBoxes>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if (obj.boxes != null && obj.boxes.length > 0) {
-          for (const value of obj.boxes) {
-            w.uint32(10)
-            SealedBox.codec().encode(value, w)
-          }
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          boxes: []
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              if (opts.limits?.boxes != null && obj.boxes.length === opts.limits.boxes) {
-                throw new MaxLengthError('Decode error - repeated field "boxes" had too many elements')
-              }
-
-              obj.boxes.push(SealedBox.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.boxes$
-              }))
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SealedBoxes>['limits']): SealedBoxes {
+    const obj: any = {
+      boxes: []
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          if (limits?.boxes != null && obj.boxes.length === limits.boxes) {
+            throw new RangeError('Decode error - repeated field "boxes" had too many elements')
+          }
+
+          obj.boxes.push(SealedBox.read(reader, reader.enter(), limits?.boxes$))
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<SealedBoxes>): Uint8Array {
-    return encodeMessage(obj, SealedBoxes.codec())
+    return encodeFrame(SealedBoxes, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<SealedBoxes>): SealedBoxes {
-    return decodeMessage(buf, SealedBoxes.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<SealedBoxes>): SealedBoxes {
+    return SealedBoxes.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -351,88 +249,62 @@ export interface SealedBox {
 }
 
 export namespace SealedBox {
-  let _codec: Codec<SealedBox>
-
-  export const codec = (): Codec<SealedBox> => {
-    if (_codec == null) {
-      _codec = message<SealedBox>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.clusterId)
-        }
-
-        if ((obj.keyId != null && obj.keyId.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.keyId)
-        }
-
-        if ((obj.sequence != null && obj.sequence !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.sequence)
-        }
-
-        if ((obj.sealed != null && obj.sealed.byteLength > 0)) {
-          w.uint32(34)
-          w.bytes(obj.sealed)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          clusterId: noBytes,
-          keyId: noBytes,
-          sequence: 0,
-          sealed: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.keyId = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.sequence = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.sealed = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<SealedBox>, w: FrameWriter): void {
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(10, obj.clusterId)
     }
 
-    return _codec
+    if ((obj.keyId != null && obj.keyId.byteLength > 0)) {
+      w.bytes(18, obj.keyId)
+    }
+
+    if ((obj.sequence != null && obj.sequence !== 0)) {
+      w.varint(24, obj.sequence)
+    }
+
+    if ((obj.sealed != null && obj.sealed.byteLength > 0)) {
+      w.bytes(34, obj.sealed)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SealedBox>['limits']): SealedBox {
+    const obj: any = {
+      clusterId: noBytes,
+      keyId: noBytes,
+      sequence: 0,
+      sealed: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.keyId = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.sequence = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.sealed = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<SealedBox>): Uint8Array {
-    return encodeMessage(obj, SealedBox.codec())
+    return encodeFrame(SealedBox, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<SealedBox>): SealedBox {
-    return decodeMessage(buf, SealedBox.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<SealedBox>): SealedBox {
+    return SealedBox.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -442,68 +314,44 @@ export interface GroupBatch {
 }
 
 export namespace GroupBatch {
-  let _codec: Codec<GroupBatch>
-
-  export const codec = (): Codec<GroupBatch> => {
-    if (_codec == null) {
-      _codec = message<GroupBatch>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.clusterId)
-        }
-
-        if ((obj.body != null && obj.body.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.body)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          clusterId: noBytes,
-          body: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.body = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<GroupBatch>, w: FrameWriter): void {
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(10, obj.clusterId)
     }
 
-    return _codec
+    if ((obj.body != null && obj.body.byteLength > 0)) {
+      w.bytes(18, obj.body)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupBatch>['limits']): GroupBatch {
+    const obj: any = {
+      clusterId: noBytes,
+      body: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.body = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<GroupBatch>): Uint8Array {
-    return encodeMessage(obj, GroupBatch.codec())
+    return encodeFrame(GroupBatch, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupBatch>): GroupBatch {
-    return decodeMessage(buf, GroupBatch.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupBatch>): GroupBatch {
+    return GroupBatch.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -516,106 +364,77 @@ export interface GroupMessages {
 }
 
 export namespace GroupMessages {
-  let _codec: Codec<GroupMessages>
-
-  export const codec = (): Codec<GroupMessages> => {
-    if (_codec == null) {
-      _codec = message<GroupMessages>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.fromIncarnation != null && obj.fromIncarnation !== '')) {
-          w.uint32(10)
-          w.string(obj.fromIncarnation)
-        }
-
-        if ((obj.toIncarnation != null && obj.toIncarnation !== '')) {
-          w.uint32(18)
-          w.string(obj.toIncarnation)
-        }
-
-        if (obj.messages != null && obj.messages.length > 0) {
-          for (const value of obj.messages) {
-            w.uint32(26)
-            RaftMessage.codec().encode(value, w)
-          }
-        }
-
-        if ((obj.fingerprintIndex != null && obj.fingerprintIndex !== 0)) {
-          w.uint32(32)
-          w.uint64Number(obj.fingerprintIndex)
-        }
-
-        if ((obj.fingerprint != null && obj.fingerprint !== 0)) {
-          w.uint32(40)
-          w.uint32(obj.fingerprint)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          fromIncarnation: '',
-          toIncarnation: '',
-          messages: [],
-          fingerprintIndex: 0,
-          fingerprint: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.fromIncarnation = reader.string()
-              break
-            }
-            case 2: {
-              obj.toIncarnation = reader.string()
-              break
-            }
-            case 3: {
-              if (opts.limits?.messages != null && obj.messages.length === opts.limits.messages) {
-                throw new MaxLengthError('Decode error - repeated field "messages" had too many elements')
-              }
-
-              obj.messages.push(RaftMessage.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.messages$
-              }))
-              break
-            }
-            case 4: {
-              obj.fingerprintIndex = reader.uint64Number()
-              break
-            }
-            case 5: {
-              obj.fingerprint = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<GroupMessages>, w: FrameWriter): void {
+    if ((obj.fromIncarnation != null && obj.fromIncarnation !== '')) {
+      w.string(10, obj.fromIncarnation)
     }
 
-    return _codec
+    if ((obj.toIncarnation != null && obj.toIncarnation !== '')) {
+      w.string(18, obj.toIncarnation)
+    }
+
+    if (obj.messages != null && obj.messages.length > 0) {
+      for (const value of obj.messages) {
+        w.message(26, RaftMessage, value)
+      }
+    }
+
+    if ((obj.fingerprintIndex != null && obj.fingerprintIndex !== 0)) {
+      w.varint(32, obj.fingerprintIndex)
+    }
+
+    if ((obj.fingerprint != null && obj.fingerprint !== 0)) {
+      w.varint(40, obj.fingerprint >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupMessages>['limits']): GroupMessages {
+    const obj: any = {
+      fromIncarnation: '',
+      toIncarnation: '',
+      messages: [],
+      fingerprintIndex: 0,
+      fingerprint: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.fromIncarnation = reader.string()
+          break
+        }
+        case 2: {
+          obj.toIncarnation = reader.string()
+          break
+        }
+        case 3: {
+          if (limits?.messages != null && obj.messages.length === limits.messages) {
+            throw new RangeError('Decode error - repeated field "messages" had too many elements')
+          }
+
+          obj.messages.push(RaftMessage.read(reader, reader.enter(), limits?.messages$))
+          break
+        }
+        case 4: {
+          obj.fingerprintIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 5: {
+          obj.fingerprint = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<GroupMessages>): Uint8Array {
-    return encodeMessage(obj, GroupMessages.codec())
+    return encodeFrame(GroupMessages, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupMessages>): GroupMessages {
-    return decodeMessage(buf, GroupMessages.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupMessages>): GroupMessages {
+    return GroupMessages.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -634,158 +453,125 @@ export interface RaftMessage {
 }
 
 export namespace RaftMessage {
-  let _codec: Codec<RaftMessage>
-
-  export const codec = (): Codec<RaftMessage> => {
-    if (_codec == null) {
-      _codec = message<RaftMessage>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.kind != null && obj.kind !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.kind)
-        }
-
-        if ((obj.term != null && obj.term !== 0)) {
-          w.uint32(16)
-          w.uint64Number(obj.term)
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(24)
-          w.uint64Number(obj.index)
-        }
-
-        if ((obj.logTerm != null && obj.logTerm !== 0)) {
-          w.uint32(32)
-          w.uint64Number(obj.logTerm)
-        }
-
-        if ((obj.commit != null && obj.commit !== 0)) {
-          w.uint32(40)
-          w.uint64Number(obj.commit)
-        }
-
-        if ((obj.granted != null && obj.granted !== false)) {
-          w.uint32(48)
-          w.bool(obj.granted)
-        }
-
-        if ((obj.rejected != null && obj.rejected !== false)) {
-          w.uint32(56)
-          w.bool(obj.rejected)
-        }
-
-        if ((obj.transfer != null && obj.transfer !== false)) {
-          w.uint32(64)
-          w.bool(obj.transfer)
-        }
-
-        if ((obj.hintIndex != null && obj.hintIndex !== 0)) {
-          w.uint32(72)
-          w.uint64Number(obj.hintIndex)
-        }
-
-        if ((obj.context != null && obj.context !== 0)) {
-          w.uint32(80)
-          w.uint64Number(obj.context)
-        }
-
-        if ((obj.block != null && obj.block.byteLength > 0)) {
-          w.uint32(90)
-          w.bytes(obj.block)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          kind: 0,
-          term: 0,
-          index: 0,
-          logTerm: 0,
-          commit: 0,
-          granted: false,
-          rejected: false,
-          transfer: false,
-          hintIndex: 0,
-          context: 0,
-          block: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.kind = reader.uint32()
-              break
-            }
-            case 2: {
-              obj.term = reader.uint64Number()
-              break
-            }
-            case 3: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            case 4: {
-              obj.logTerm = reader.uint64Number()
-              break
-            }
-            case 5: {
-              obj.commit = reader.uint64Number()
-              break
-            }
-            case 6: {
-              obj.granted = reader.bool()
-              break
-            }
-            case 7: {
-              obj.rejected = reader.bool()
-              break
-            }
-            case 8: {
-              obj.transfer = reader.bool()
-              break
-            }
-            case 9: {
-              obj.hintIndex = reader.uint64Number()
-              break
-            }
-            case 10: {
-              obj.context = reader.uint64Number()
-              break
-            }
-            case 11: {
-              obj.block = reader.bytes()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<RaftMessage>, w: FrameWriter): void {
+    if ((obj.kind != null && obj.kind !== 0)) {
+      w.varint(8, obj.kind >>> 0)
     }
 
-    return _codec
+    if ((obj.term != null && obj.term !== 0)) {
+      w.varint(16, obj.term)
+    }
+
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(24, obj.index)
+    }
+
+    if ((obj.logTerm != null && obj.logTerm !== 0)) {
+      w.varint(32, obj.logTerm)
+    }
+
+    if ((obj.commit != null && obj.commit !== 0)) {
+      w.varint(40, obj.commit)
+    }
+
+    if ((obj.granted != null && obj.granted !== false)) {
+      w.varint(48, obj.granted ? 1 : 0)
+    }
+
+    if ((obj.rejected != null && obj.rejected !== false)) {
+      w.varint(56, obj.rejected ? 1 : 0)
+    }
+
+    if ((obj.transfer != null && obj.transfer !== false)) {
+      w.varint(64, obj.transfer ? 1 : 0)
+    }
+
+    if ((obj.hintIndex != null && obj.hintIndex !== 0)) {
+      w.varint(72, obj.hintIndex)
+    }
+
+    if ((obj.context != null && obj.context !== 0)) {
+      w.varint(80, obj.context)
+    }
+
+    if ((obj.block != null && obj.block.byteLength > 0)) {
+      w.bytes(90, obj.block)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RaftMessage>['limits']): RaftMessage {
+    const obj: any = {
+      kind: 0,
+      term: 0,
+      index: 0,
+      logTerm: 0,
+      commit: 0,
+      granted: false,
+      rejected: false,
+      transfer: false,
+      hintIndex: 0,
+      context: 0,
+      block: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.kind = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.term = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 4: {
+          obj.logTerm = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 5: {
+          obj.commit = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 6: {
+          obj.granted = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 7: {
+          obj.rejected = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 8: {
+          obj.transfer = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 9: {
+          obj.hintIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 10: {
+          obj.context = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 11: {
+          obj.block = reader.bytes()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<RaftMessage>): Uint8Array {
-    return encodeMessage(obj, RaftMessage.codec())
+    return encodeFrame(RaftMessage, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<RaftMessage>): RaftMessage {
-    return decodeMessage(buf, RaftMessage.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<RaftMessage>): RaftMessage {
+    return RaftMessage.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -795,68 +581,44 @@ export interface LinkRefusal {
 }
 
 export namespace LinkRefusal {
-  let _codec: Codec<LinkRefusal>
-
-  export const codec = (): Codec<LinkRefusal> => {
-    if (_codec == null) {
-      _codec = message<LinkRefusal>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.code != null && obj.code !== '')) {
-          w.uint32(10)
-          w.string(obj.code)
-        }
-
-        if ((obj.message != null && obj.message !== '')) {
-          w.uint32(18)
-          w.string(obj.message)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          code: '',
-          message: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.code = reader.string()
-              break
-            }
-            case 2: {
-              obj.message = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<LinkRefusal>, w: FrameWriter): void {
+    if ((obj.code != null && obj.code !== '')) {
+      w.string(10, obj.code)
     }
 
-    return _codec
+    if ((obj.message != null && obj.message !== '')) {
+      w.string(18, obj.message)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LinkRefusal>['limits']): LinkRefusal {
+    const obj: any = {
+      code: '',
+      message: ''
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.code = reader.string()
+          break
+        }
+        case 2: {
+          obj.message = reader.string()
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<LinkRefusal>): Uint8Array {
-    return encodeMessage(obj, LinkRefusal.codec())
+    return encodeFrame(LinkRefusal, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LinkRefusal>): LinkRefusal {
-    return decodeMessage(buf, LinkRefusal.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<LinkRefusal>): LinkRefusal {
+    return LinkRefusal.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -865,58 +627,35 @@ export interface Ping {
 }
 
 export namespace Ping {
-  let _codec: Codec<Ping>
+  export function write (obj: Partial<Ping>, w: FrameWriter): void {
+    if ((obj.holding != null && obj.holding !== false)) {
+      w.varint(8, obj.holding ? 1 : 0)
+    }
+  }
 
-  export const codec = (): Codec<Ping> => {
-    if (_codec == null) {
-      _codec = message<Ping>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.holding != null && obj.holding !== false)) {
-          w.uint32(8)
-          w.bool(obj.holding)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          holding: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.holding = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Ping>['limits']): Ping {
+    const obj: any = {
+      holding: false
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.holding = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Ping>): Uint8Array {
-    return encodeMessage(obj, Ping.codec())
+    return encodeFrame(Ping, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Ping>): Ping {
-    return decodeMessage(buf, Ping.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Ping>): Ping {
+    return Ping.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -940,208 +679,170 @@ export interface Offer {
 }
 
 export namespace Offer {
-  let _codec: Codec<Offer>
-
-  export const codec = (): Codec<Offer> => {
-    if (_codec == null) {
-      _codec = message<Offer>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
-          w.uint32(10)
-          w.bytes(obj.clusterId)
-        }
-
-        if ((obj.fromIncarnation != null && obj.fromIncarnation !== '')) {
-          w.uint32(18)
-          w.string(obj.fromIncarnation)
-        }
-
-        if ((obj.toIncarnation != null && obj.toIncarnation !== '')) {
-          w.uint32(26)
-          w.string(obj.toIncarnation)
-        }
-
-        if ((obj.term != null && obj.term !== 0)) {
-          w.uint32(32)
-          w.uint64Number(obj.term)
-        }
-
-        if ((obj.id != null && obj.id !== '')) {
-          w.uint32(42)
-          w.string(obj.id)
-        }
-
-        if ((obj.index != null && obj.index !== 0)) {
-          w.uint32(48)
-          w.uint64Number(obj.index)
-        }
-
-        if ((obj.snapshotTerm != null && obj.snapshotTerm !== 0)) {
-          w.uint32(56)
-          w.uint64Number(obj.snapshotTerm)
-        }
-
-        if ((obj.time != null && obj.time !== 0)) {
-          w.uint32(64)
-          w.uint64Number(obj.time)
-        }
-
-        if ((obj.configuration != null && obj.configuration.byteLength > 0)) {
-          w.uint32(74)
-          w.bytes(obj.configuration)
-        }
-
-        if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
-          w.uint32(80)
-          w.uint64Number(obj.configurationIndex)
-        }
-
-        if ((obj.chunks != null && obj.chunks !== 0)) {
-          w.uint32(88)
-          w.uint32(obj.chunks)
-        }
-
-        if ((obj.storedBytes != null && obj.storedBytes !== 0)) {
-          w.uint32(96)
-          w.uint64Number(obj.storedBytes)
-        }
-
-        if ((obj.bytes != null && obj.bytes !== 0)) {
-          w.uint32(104)
-          w.uint64Number(obj.bytes)
-        }
-
-        if ((obj.digest != null && obj.digest.byteLength > 0)) {
-          w.uint32(114)
-          w.bytes(obj.digest)
-        }
-
-        if ((obj.isStreamed != null && obj.isStreamed !== false)) {
-          w.uint32(120)
-          w.bool(obj.isStreamed)
-        }
-
-        if ((obj.isDisputed != null && obj.isDisputed !== false)) {
-          w.uint32(128)
-          w.bool(obj.isDisputed)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          clusterId: noBytes,
-          fromIncarnation: '',
-          toIncarnation: '',
-          term: 0,
-          id: '',
-          index: 0,
-          snapshotTerm: 0,
-          time: 0,
-          configuration: noBytes,
-          configurationIndex: 0,
-          chunks: 0,
-          storedBytes: 0,
-          bytes: 0,
-          digest: noBytes,
-          isStreamed: false,
-          isDisputed: false
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.clusterId = reader.bytes()
-              break
-            }
-            case 2: {
-              obj.fromIncarnation = reader.string()
-              break
-            }
-            case 3: {
-              obj.toIncarnation = reader.string()
-              break
-            }
-            case 4: {
-              obj.term = reader.uint64Number()
-              break
-            }
-            case 5: {
-              obj.id = reader.string()
-              break
-            }
-            case 6: {
-              obj.index = reader.uint64Number()
-              break
-            }
-            case 7: {
-              obj.snapshotTerm = reader.uint64Number()
-              break
-            }
-            case 8: {
-              obj.time = reader.uint64Number()
-              break
-            }
-            case 9: {
-              obj.configuration = reader.bytes()
-              break
-            }
-            case 10: {
-              obj.configurationIndex = reader.uint64Number()
-              break
-            }
-            case 11: {
-              obj.chunks = reader.uint32()
-              break
-            }
-            case 12: {
-              obj.storedBytes = reader.uint64Number()
-              break
-            }
-            case 13: {
-              obj.bytes = reader.uint64Number()
-              break
-            }
-            case 14: {
-              obj.digest = reader.bytes()
-              break
-            }
-            case 15: {
-              obj.isStreamed = reader.bool()
-              break
-            }
-            case 16: {
-              obj.isDisputed = reader.bool()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Offer>, w: FrameWriter): void {
+    if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
+      w.bytes(10, obj.clusterId)
     }
 
-    return _codec
+    if ((obj.fromIncarnation != null && obj.fromIncarnation !== '')) {
+      w.string(18, obj.fromIncarnation)
+    }
+
+    if ((obj.toIncarnation != null && obj.toIncarnation !== '')) {
+      w.string(26, obj.toIncarnation)
+    }
+
+    if ((obj.term != null && obj.term !== 0)) {
+      w.varint(32, obj.term)
+    }
+
+    if ((obj.id != null && obj.id !== '')) {
+      w.string(42, obj.id)
+    }
+
+    if ((obj.index != null && obj.index !== 0)) {
+      w.varint(48, obj.index)
+    }
+
+    if ((obj.snapshotTerm != null && obj.snapshotTerm !== 0)) {
+      w.varint(56, obj.snapshotTerm)
+    }
+
+    if ((obj.time != null && obj.time !== 0)) {
+      w.varint(64, obj.time)
+    }
+
+    if ((obj.configuration != null && obj.configuration.byteLength > 0)) {
+      w.bytes(74, obj.configuration)
+    }
+
+    if ((obj.configurationIndex != null && obj.configurationIndex !== 0)) {
+      w.varint(80, obj.configurationIndex)
+    }
+
+    if ((obj.chunks != null && obj.chunks !== 0)) {
+      w.varint(88, obj.chunks >>> 0)
+    }
+
+    if ((obj.storedBytes != null && obj.storedBytes !== 0)) {
+      w.varint(96, obj.storedBytes)
+    }
+
+    if ((obj.bytes != null && obj.bytes !== 0)) {
+      w.varint(104, obj.bytes)
+    }
+
+    if ((obj.digest != null && obj.digest.byteLength > 0)) {
+      w.bytes(114, obj.digest)
+    }
+
+    if ((obj.isStreamed != null && obj.isStreamed !== false)) {
+      w.varint(120, obj.isStreamed ? 1 : 0)
+    }
+
+    if ((obj.isDisputed != null && obj.isDisputed !== false)) {
+      w.varint(128, obj.isDisputed ? 1 : 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Offer>['limits']): Offer {
+    const obj: any = {
+      clusterId: noBytes,
+      fromIncarnation: '',
+      toIncarnation: '',
+      term: 0,
+      id: '',
+      index: 0,
+      snapshotTerm: 0,
+      time: 0,
+      configuration: noBytes,
+      configurationIndex: 0,
+      chunks: 0,
+      storedBytes: 0,
+      bytes: 0,
+      digest: noBytes,
+      isStreamed: false,
+      isDisputed: false
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.clusterId = reader.bytes()
+          break
+        }
+        case 2: {
+          obj.fromIncarnation = reader.string()
+          break
+        }
+        case 3: {
+          obj.toIncarnation = reader.string()
+          break
+        }
+        case 4: {
+          obj.term = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 5: {
+          obj.id = reader.string()
+          break
+        }
+        case 6: {
+          obj.index = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 7: {
+          obj.snapshotTerm = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 8: {
+          obj.time = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 9: {
+          obj.configuration = reader.bytes()
+          break
+        }
+        case 10: {
+          obj.configurationIndex = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 11: {
+          obj.chunks = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 12: {
+          obj.storedBytes = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 13: {
+          obj.bytes = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 14: {
+          obj.digest = reader.bytes()
+          break
+        }
+        case 15: {
+          obj.isStreamed = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 16: {
+          obj.isDisputed = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Offer>): Uint8Array {
-    return encodeMessage(obj, Offer.codec())
+    return encodeFrame(Offer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Offer>): Offer {
-    return decodeMessage(buf, Offer.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Offer>): Offer {
+    return Offer.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -1151,67 +852,43 @@ export interface Accept {
 }
 
 export namespace Accept {
-  let _codec: Codec<Accept>
-
-  export const codec = (): Codec<Accept> => {
-    if (_codec == null) {
-      _codec = message<Accept>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.next != null && obj.next !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.next)
-        }
-
-        if (obj.window != null) {
-          w.uint32(16)
-          w.uint32(obj.window)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          next: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.next = reader.uint32()
-              break
-            }
-            case 2: {
-              obj.window = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Accept>, w: FrameWriter): void {
+    if ((obj.next != null && obj.next !== 0)) {
+      w.varint(8, obj.next >>> 0)
     }
 
-    return _codec
+    if (obj.window != null) {
+      w.varint(16, obj.window >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Accept>['limits']): Accept {
+    const obj: any = {
+      next: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.next = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.window = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Accept>): Uint8Array {
-    return encodeMessage(obj, Accept.codec())
+    return encodeFrame(Accept, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Accept>): Accept {
-    return decodeMessage(buf, Accept.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Accept>): Accept {
+    return Accept.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -1224,98 +901,69 @@ export interface Chunk {
 }
 
 export namespace Chunk {
-  let _codec: Codec<Chunk>
-
-  export const codec = (): Codec<Chunk> => {
-    if (_codec == null) {
-      _codec = message<Chunk>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.seq != null && obj.seq !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.seq)
-        }
-
-        if ((obj.hash != null && obj.hash.byteLength > 0)) {
-          w.uint32(18)
-          w.bytes(obj.hash)
-        }
-
-        if ((obj.data != null && obj.data.byteLength > 0)) {
-          w.uint32(26)
-          w.bytes(obj.data)
-        }
-
-        if (obj.total != null) {
-          w.uint32(32)
-          w.uint32(obj.total)
-        }
-
-        if (obj.end != null) {
-          w.uint32(42)
-          Tally.codec().encode(obj.end, w)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          seq: 0,
-          hash: noBytes,
-          data: noBytes
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.seq = reader.uint32()
-              break
-            }
-            case 2: {
-              obj.hash = reader.bytes()
-              break
-            }
-            case 3: {
-              obj.data = reader.bytes()
-              break
-            }
-            case 4: {
-              obj.total = reader.uint32()
-              break
-            }
-            case 5: {
-              obj.end = Tally.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.end
-              })
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Chunk>, w: FrameWriter): void {
+    if ((obj.seq != null && obj.seq !== 0)) {
+      w.varint(8, obj.seq >>> 0)
     }
 
-    return _codec
+    if ((obj.hash != null && obj.hash.byteLength > 0)) {
+      w.bytes(18, obj.hash)
+    }
+
+    if ((obj.data != null && obj.data.byteLength > 0)) {
+      w.bytes(26, obj.data)
+    }
+
+    if (obj.total != null) {
+      w.varint(32, obj.total >>> 0)
+    }
+
+    if (obj.end != null) {
+      w.message(42, Tally, obj.end)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Chunk>['limits']): Chunk {
+    const obj: any = {
+      seq: 0,
+      hash: noBytes,
+      data: noBytes
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.seq = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.hash = reader.bytes()
+          break
+        }
+        case 3: {
+          obj.data = reader.bytes()
+          break
+        }
+        case 4: {
+          obj.total = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 5: {
+          obj.end = Tally.read(reader, reader.enter(), limits?.end)
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Chunk>): Uint8Array {
-    return encodeMessage(obj, Chunk.codec())
+    return encodeFrame(Chunk, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Chunk>): Chunk {
-    return decodeMessage(buf, Chunk.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Chunk>): Chunk {
+    return Chunk.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -1325,68 +973,44 @@ export interface Tally {
 }
 
 export namespace Tally {
-  let _codec: Codec<Tally>
-
-  export const codec = (): Codec<Tally> => {
-    if (_codec == null) {
-      _codec = message<Tally>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.count != null && obj.count !== 0)) {
-          w.uint32(8)
-          w.uint64Number(obj.count)
-        }
-
-        if ((obj.sum != null && obj.sum !== 0)) {
-          w.uint32(16)
-          w.uint32(obj.sum)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          count: 0,
-          sum: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.count = reader.uint64Number()
-              break
-            }
-            case 2: {
-              obj.sum = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function write (obj: Partial<Tally>, w: FrameWriter): void {
+    if ((obj.count != null && obj.count !== 0)) {
+      w.varint(8, obj.count)
     }
 
-    return _codec
+    if ((obj.sum != null && obj.sum !== 0)) {
+      w.varint(16, obj.sum >>> 0)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Tally>['limits']): Tally {
+    const obj: any = {
+      count: 0,
+      sum: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.count = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 2: {
+          obj.sum = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Tally>): Uint8Array {
-    return encodeMessage(obj, Tally.codec())
+    return encodeFrame(Tally, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Tally>): Tally {
-    return decodeMessage(buf, Tally.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Tally>): Tally {
+    return Tally.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
@@ -1395,104 +1019,60 @@ export interface Ack {
 }
 
 export namespace Ack {
-  let _codec: Codec<Ack>
+  export function write (obj: Partial<Ack>, w: FrameWriter): void {
+    if ((obj.next != null && obj.next !== 0)) {
+      w.varint(8, obj.next >>> 0)
+    }
+  }
 
-  export const codec = (): Codec<Ack> => {
-    if (_codec == null) {
-      _codec = message<Ack>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.next != null && obj.next !== 0)) {
-          w.uint32(8)
-          w.uint32(obj.next)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          next: 0
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.next = reader.uint32()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Ack>['limits']): Ack {
+    const obj: any = {
+      next: 0
     }
 
-    return _codec
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.next = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+      }
+    }
+
+    return obj
   }
 
   export function encode (obj: Partial<Ack>): Uint8Array {
-    return encodeMessage(obj, Ack.codec())
+    return encodeFrame(Ack, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Ack>): Ack {
-    return decodeMessage(buf, Ack.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Ack>): Ack {
+    return Ack.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }
 
 export interface Done {}
 
 export namespace Done {
-  let _codec: Codec<Done>
+  export function write (obj: Partial<Done>, w: FrameWriter): void {
+  }
 
-  export const codec = (): Codec<Done> => {
-    if (_codec == null) {
-      _codec = message<Done>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
+  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Done>['limits']): Done {
+    const obj: any = {}
 
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {}
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+      }
     }
 
-    return _codec
+    return obj
   }
 
   export function encode (obj: Partial<Done>): Uint8Array {
-    return encodeMessage(obj, Done.codec())
+    return encodeFrame(Done, obj).slice()
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Done>): Done {
-    return decodeMessage(buf, Done.codec(), opts)
+  export function decode (buf: Uint8Array, opts?: DecodeOptions<Done>): Done {
+    return Done.read(new FrameReader(buf), buf.length, opts?.limits)
   }
 }

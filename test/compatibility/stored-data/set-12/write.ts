@@ -7,7 +7,7 @@ import { startNode } from '../nodes.js'
 import { writeContent as writeSet11 } from '../set-11/write.js'
 import { CLAIM, internalsOf } from './node.js'
 import type { Cluster, RaftNode } from '../../../../src/index.js'
-import type { encodeKvCommand } from '../../../../src/machine/index.js'
+import type { encodeKvCommand } from '../../../../src/kv/index.js'
 import type { Host } from '../set-10/node.js'
 import type { Writer } from '../set-11/write.js'
 

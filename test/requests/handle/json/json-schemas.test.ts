@@ -244,7 +244,6 @@ describe('a number of another program', () => {
     await world.run(kv.set('k', `{"n":${number}}`))
     await expect(world.run(kv.json(z.object({})).update('k', value => ({ ...value })))).rejects.toThrow(InvalidValueError)
     await expect(stored()).rejects.toThrow(`cannot be read exactly (${number} would become`)
-    await expect(world.run(kv.getJson('k'))).rejects.toThrow('cannot be read exactly')
   })
 
   it.each([

@@ -3,9 +3,8 @@ import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest'
 import { z } from 'zod'
-import { defer } from '../../../../src/base/async/deferred.js'
 import { pause } from '../../../../src/base/async/signals.js'
-import { ConflictError, InvalidArgumentError, InvalidValueError, MembershipError, UnavailableError, UnknownOutcomeError } from '../../../../src/errors.js'
+import { ConflictError, InvalidArgumentError, InvalidValueError, NotAuthorizedError, UnavailableError, UnknownOutcomeError } from '../../../../src/errors.js'
 import { openSession } from '../../../../src/requests/handle/session.js'
 import { job, led } from '../../../recipes/cron/support.js'
 import { silentLog } from '../../../../src/base/log.js'
@@ -90,11 +89,6 @@ describe('keys of a JSON view', () => {
     await expect(world.run(kv.json().get('k'))).rejects.toMatchObject({ name: 'InvalidValueError', message: expect.stringContaining(`The value of "k" ${problem}`) })
   })
 
-  it('leave setJson as lenient as JSON.stringify', async () => {
-    await world.run(kv.setJson('k', { a: undefined, b: NaN, c: new Date(0) }))
-    expect(await world.run(kv.getJson('k'))).toEqual({ b: null, c: '1970-01-01T00:00:00.000Z' })
-  })
-
   it('are written in the order of the calls', async () => {
     const propose = vi.spyOn(other, 'propose')
     await world.run(Promise.all([other.json(z.number()).set('k', 1), other.json().delete('k')]))
@@ -160,7 +154,7 @@ describe('update', () => {
   it('loses no change when 100 calls compete for a key that does not exist yet', async () => {
     const results = await world.run(Promise.all(Array.from({ length: 100 }, async () => await world.client().json<number>().update('n', increment))))
     expect(new Set(results).size).toBe(100)
-    expect(await world.run(kv.getJson('n'))).toBe(100)
+    expect(await world.run(kv.json().get('n'))).toBe(100)
   })
 
   /** Starts updates of one key through one handle. Resolves with the most attempts that one of them has needed. */
@@ -171,7 +165,7 @@ describe('update', () => {
       if (callbackMs(i) > 0) await pause(world.clock, callbackMs(i))
       return increment(n)
     }))))
-    expect(await world.run(kv.getJson('n'))).toBe(count)
+    expect(await world.run(kv.json().get('n'))).toBe(count)
     return Math.max(...attempts)
   }
 
@@ -291,7 +285,7 @@ describe('update', () => {
   it('does not repeat a write whose outcome is unknown', async () => {
     other.fate = () => 'unanswered'
     await expect(world.run(other.json<number>().update('n', increment))).rejects.toThrow(UnknownOutcomeError)
-    expect(await world.run(kv.getJson('n'))).toBe(1)
+    expect(await world.run(kv.json().get('n'))).toBe(1)
   })
 
   it('learns the outcome of such a write in a session', async () => {
@@ -300,7 +294,7 @@ describe('update', () => {
     const session = await world.run(openSession({ handle: other, context: { ...context, newId: () => '1'.repeat(16) }, ...limits, propose: other.propose.bind(other) }))
     other.fate = what => what === 'txn' && other.sent.get('txn') === 1 ? 'unanswered' : 'done'
     expect(await world.run(session.json<number>().update('n', increment))).toBe(1)
-    expect([other.sent.get('txn'), await world.run(kv.getJson('n'))]).toEqual([2, 1])
+    expect([other.sent.get('txn'), await world.run(kv.json().get('n'))]).toEqual([2, 1])
     await world.run(session.close())
   })
 
@@ -339,7 +333,7 @@ describe('a watch of a JSON view', () => {
   })
 
   it('keeps its order and its revision while a check is slow', async () => {
-    const slow = defer<boolean>()
+    const slow = Promise.withResolvers<boolean>()
     const check = vi.fn(async (n: number) => n === 1 ? await slow.promise : true)
     const watch = await world.run(kv.json(z.number().refine(check)).watch({ key: 'k' }))
     const { revision } = await world.run(other.set('k', '1'))
@@ -364,7 +358,7 @@ describe('a queue of a JSON view', () => {
     expect([good.value.name, good.attempts, good.signal.aborted]).toEqual(['Ada', 1, false])
     expect(() => bad.value).toThrow(`Item ${sequence} of queue q is not JSON`)
     await world.run(Promise.all([good.ack(), bad.ack()]))
-    expect(await world.run(queue.length())).toEqual({ ready: 0, taken: 0, dead: 0 })
+    expect(await world.run(queue.counts())).toMatchObject({ ready: 0, taken: 0, dead: 0 })
   })
 
   it('pushes many items only if all are valid, and lists them with their details', async () => {
@@ -436,15 +430,15 @@ describe('a queue of a JSON view', () => {
       .toEqual(timeout === undefined ? [] : ['The schema check of item 1 of queue q took more than 5000 ms'])
   })
 
-  it('goes on after an invalid item in a group that cannot store failures', async () => {
+  it('goes on after an invalid item whose failure the group refuses', async () => {
     for (const value of ['oops', '2']) await world.run(kv.queue('q').push(value))
     other.fate = what => {
-      if (what === 'queue-fail') throw new MembershipError('too old')
+      if (what === 'queue-fail') throw new NotAuthorizedError('no role')
       return 'done'
     }
     const stop = new AbortController()
     await world.run(other.json().queue('q').consume(() => { stop.abort() }, { signal: stop.signal }))
-    expect(await world.run(kv.queue('q').length())).toEqual({ ready: 0, taken: 1, dead: 0 })
+    expect(await world.run(kv.queue('q').counts())).toMatchObject({ ready: 0, taken: 1, dead: 0 })
   })
 
   it.each([[2, 1], [0, 0]])('is not held up by an invalid item, with maxAttempts %d', async (maxAttempts, dead) => {

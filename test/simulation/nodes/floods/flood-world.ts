@@ -8,6 +8,7 @@ import { drawStepCosts } from '../step-costs.js'
 import { Thread } from '../thread.js'
 import { World } from '../world.js'
 import { brokenPromises } from './flood-promise.js'
+import { queueLength } from '../../../machine/queue-length.js'
 import type { FloodReport, FloodShape } from '../../../../integration/support/overload/flood.js'
 import type { ClientOptions } from '../../../../src/api/api.js'
 import type { NamespaceHost } from '../../../../src/member/namespace-host.js'
@@ -138,7 +139,7 @@ export class FloodWorld extends World {
 
   private async countStored (): Promise<number> {
     const handle = handleOf(this.members[0], this.flooded)
-    return this.floodPlan.operation === 'set' ? (await handle.keys({ prefix: `${FLOOD}/` })).length : (await handle.queue(FLOOD).length()).ready
+    return this.floodPlan.operation === 'set' ? (await handle.keys({ prefix: `${FLOOD}/` })).length : (await queueLength(handle, FLOOD)).ready
   }
 
   private sumOfTerms (): number {

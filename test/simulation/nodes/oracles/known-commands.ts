@@ -1,5 +1,5 @@
-import { commandSetOf, NEEDED_SETS } from '../../../../src/base/command-set.js'
-import { decodeKvCommand, neededSet } from '../../../../src/machine/index.js'
+import { commandSetOf } from '../../../../src/base/command-set.js'
+import { decodeKvCommand, neededSet } from '../../../../src/kv/index.js'
 import { allMembers } from '../../../../src/requests/protocol/group-view.js'
 import { decodeConfiguration } from '../../../../src/raft/configuration.js'
 import { peerOf } from '../../../../src/wire/index.js'
@@ -8,7 +8,7 @@ import { commandsOf } from '../replay.js'
 import type { Stored } from '../image.js'
 import type { Entry } from '../../../../src/raft/types.js'
 
-/** No configuration requires a command set that one of its members lacks, and no command or note is in the log before its set. */
+/** No configuration requires a command set that one of its members lacks, and no command is in the log before its set. */
 export class KnownCommands extends NodeOracle {
   readonly name = 'all members know the commands in the log'
 
@@ -31,9 +31,6 @@ export class KnownCommands extends NodeOracle {
       // An entry that nobody has seen may have been a configuration.
       if (entry.index !== ++last) return
       if (entry.kind === 'config') required = commandSetOf(decodeConfiguration(entry.data))
-      if (entry.note !== undefined && required < NEEDED_SETS.writeIds) {
-        this.fail(`entry ${entry.index} has a note, and the group has set ${required}`)
-      }
       const early = commandsOf(entry).map(bytes => decodeKvCommand(bytes)).find(command => neededSet(command) > required)
       if (early !== undefined) this.fail(`entry ${entry.index} has a command "${early.type}" of set ${neededSet(early)}, and the group has set ${required}`)
     }

@@ -65,9 +65,8 @@ export class GroupStage extends Stage {
       node.joinWith = hasMachine ? { machine: new Counters() } : {}
       node.start()
     }
-    // The group on the disks has an old command set, which its first leader raises.
-    this.await('writes can be repeated', async () => {
-      while (this.members.some(node => this.host(node).writes.committed === undefined)) await this.world.sleep(50)
+    this.await('the group serves', async () => {
+      while (this.members.some(node => this.host(node).leader === undefined)) await this.world.sleep(50)
     })
   }
 

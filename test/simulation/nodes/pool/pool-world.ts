@@ -9,6 +9,7 @@ import { RaftMeshError } from '../../../../src/errors.js'
 import { DIRECTORY_SIZE } from '../../../../src/addons/pool/options.js'
 import { createPool } from '../../../../src/addons/pool/pool.js'
 import { decodeConfiguration } from '../../../../src/raft/configuration.js'
+import type { NodePools } from '../../../../src/node/pools/node-pools.js'
 import type { Plan } from '../plan.js'
 import type { SimNode } from '../sim-node.js'
 import type { RunOptions } from '../world.js'
@@ -77,7 +78,7 @@ export class PoolWorld extends World {
     const { zones } = this.setting
     const founders = this.nodes.slice(0, FOUNDERS).map(({ peer }) => peer)
     const ports = simulatedPorts(this, node, POOL, host => { this.follow(node, host) })
-    const { byName } = node.shared.pools
+    const { byName } = node.shared.pools as NodePools
     const opening = (): void => { byName.set(POOL, undefined) }
     if (opensAfterMs === 0) opening()
     const due = opensAfterMs === 0 ? node.started : life.sleep(opensAfterMs).then(opening)

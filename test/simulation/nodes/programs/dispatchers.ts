@@ -134,8 +134,7 @@ export class Dispatchers extends Program {
   private newJob (ledger: Ledger, { life }: Place): ItemOptions & { value: string } {
     const { random } = this
     const value = `j${++this.values}`
-    // A group with an older member would refuse the whole push.
-    const key = this.values % 5 < 2 && this.world.plan.older.length === 0 ? `k${this.values % 2}` : undefined
+    const key = this.values % 5 < 2 ? `k${this.values % 2}` : undefined
     const job = { value, id: value, key, priority: random.pick([0, 0, 1, 200]) }
     if (random.chance(0.5)) return job
     const delay = random.pick(DELAYS)
@@ -162,7 +161,7 @@ export class Dispatchers extends Program {
     } else if (dice < 0.8) {
       const jobs = Array.from({ length: this.random.int(1, 4) }, () => this.newJob(ledger, place))
       await this.push(ledger, { values: jobs.map(({ value }) => value), isConfirmed: false }, async () => await kv.queue(JOBS).pushMany(jobs), 1)
-    } else if (dice < 0.9 && this.world.plan.older.length === 0) {
+    } else if (dice < 0.9) {
       // Such a push may add nothing, so the ledger does not have it. The delay keeps the id in use for later pushes.
       const options = [{ key: dice < 0.85 ? 'k0' : undefined, delay: DELAYS[1] }, {}]
       await kv.queue(JOBS).pushMany(options.map(more => ({ value: `j${++this.values}`, pendingId: 'p', ...more })))

@@ -1,4 +1,5 @@
 import { RaftMeshError } from '../../../../src/errors.js'
+import { queueLength } from '../../../machine/queue-length.js'
 import { Program } from './program.js'
 import type { Handle, Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
@@ -34,7 +35,7 @@ export class Handlers extends Program {
   override async prove (kv: Handle, { group }: NamespacePlan): Promise<void> {
     const queue = kv.queue(QUEUE)
     for (;;) {
-      const { ready, taken, dead } = await queue.length()
+      const { ready, taken, dead } = await queueLength(kv, QUEUE)
       if (ready + taken + dead === 0) return
       if (dead > 0) await queue.deadLetters.redrive()
       for (const item of await queue.pop({ visibility: PATIENCE_MS, wait: PATIENCE_MS, limit: 10 })) {

@@ -1,12 +1,8 @@
 import { byteString } from '../../../../src/base/bytes.js'
-import { MembershipError } from '../../../../src/errors.js'
-import { lock, tryLock } from '../../../../src/recipes/lock/lock.js'
-import { semaphore } from '../../../../src/recipes/lock/semaphore.js'
 import { Program } from './program.js'
 import type { Handle, Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay } from '../replay.js'
-import type { RecipeContext } from '../../../../src/recipes/shared/context.js'
 import type { Held } from '../../../../src/recipes/lock/ticket.js'
 
 /** A lock or permit, as its holder received it. */
@@ -16,7 +12,7 @@ interface Holder extends Taken { readonly place: Place, readonly held: Held }
 const LOCK = 'lock'
 const PERMITS = 2
 const SEMAPHORE = 'sem'
-/** Short enough that the drift of the clocks stays below the grace period of the leader (`src/kv-service/leader/lease-keeper.ts`). */
+/** Short enough that the drift of the clocks stays below the grace period of the leader (`src/kv/leader/lease-keeper.ts`). */
 const TTLS = [150, 400]
 
 /**
@@ -28,11 +24,8 @@ export class Lockers extends Program {
   private readonly taken: Taken[] = []
   private readonly holders = new Set<Holder>()
   private writes = 0
-  /** Share of the contenders that take their tickets with a grant and a transaction, as older clients do. */
-  private oldShare = 0
 
   start (): void {
-    this.oldShare = this.random.pick([0, 0.5])
     for (const namespace of this.world.plan.namespaces) {
       const kind = this.random.pick([LOCK, LOCK, SEMAPHORE])
       for (let i = 0; i < 3; i++) this.run(this.somewhere(namespace), namespace, async place => { await this.once(place, kind) })
@@ -57,9 +50,8 @@ export class Lockers extends Program {
   }
 
   private async once (place: Place, kind: string): Promise<void> {
-    const { life } = place
+    const { life, kv } = place
     const { random } = this
-    const kv = random.chance(this.oldShare) ? withOldCommands(place.kv) : place.kv
     const options = { ttl: random.pick(TTLS), wait: random.pick([100, 800]) }
     const held = kind === SEMAPHORE ? await kv.semaphore(kind, PERMITS).acquire(options) : random.chance(0.3) ? await kv.tryLock(kind, { ttl: options.ttl }) : await kv.lock(kind, options)
     if (held === undefined || !life.alive) return
@@ -121,20 +113,6 @@ export class Lockers extends Program {
         if (!turns.includes(Number(token))) this.fail(`a write of the holder ${token} of ${name} in ${group} is committed at ${revision}, when it was the turn of ${turns.join(' and ') || 'nobody'}`)
       }
     }
-  }
-}
-
-/** Returns the locks of a handle as they work in a group that lacks the command to join a line. */
-function withOldCommands (handle: Handle): Pick<Handle, 'lock' | 'tryLock' | 'semaphore'> {
-  const { recipes } = handle as unknown as { recipes: RecipeContext }
-  const { kv } = recipes
-  // Another object than the handle, because a refusal is remembered for the handle.
-  const other = { lease: kv.lease.bind(kv), txn: kv.txn.bind(kv), scan: kv.scan.bind(kv), watch: kv.watch.bind(kv) } as RecipeContext['kv']
-  const context: RecipeContext = { ...recipes, kv: other, run: async () => { throw new MembershipError('A member is too old') } }
-  return {
-    lock: async (name, options) => await lock(context, name, options),
-    tryLock: async (name, options) => await tryLock(context, name, options),
-    semaphore: (name, permits) => semaphore(context, name, permits)
   }
 }
 

@@ -1,5 +1,4 @@
 import { QuotaExceededError } from '../../../../src/errors.js'
-import { UNKNOWN_REQUEST } from '../../../../src/requests/protocol/outdated.js'
 import { hasHint } from '../../../../src/wire/index.js'
 import type { SimNode } from '../sim-node.js'
 import type { Answer, World } from '../world.js'
@@ -11,7 +10,7 @@ export const CASES = [
   'a repeat meets an open copy', 'a repeat gets the recorded result', 'another leader has the result', 'an own machine has the result',
   'a repeat follows a restart', 'a repeat follows a snapshot', 'the ids are forgotten', 'the result is forgotten',
   'a repeat has lost its right', 'a repeat exceeds the quota', 'a repeat is refused in part', 'two hops refuse parts',
-  'copies are refused in different parts', 'an old node refuses an id', 'an old group refuses an id', 'a write is open during a recovery'
+  'copies are refused in different parts', 'a write is open during a recovery'
 ] as const
 
 export type Case = typeof CASES[number]
@@ -107,8 +106,7 @@ export class Copies {
   }
 
   private failed ({ doneBy }: Trail, error: Error): void {
-    if (error.message.startsWith(UNKNOWN_REQUEST)) this.count('an old node refuses an id')
-    if (hasHint(error, 'no-id')) this.count(error.message.includes('too old') ? 'an old group refuses an id' : 'the ids are forgotten')
+    if (hasHint(error, 'no-id')) this.count('the ids are forgotten')
     if (hasHint(error, 'no-result')) this.count('the result is forgotten')
     if (doneBy !== undefined && error.name === 'NotAuthorizedError') this.count('a repeat has lost its right')
   }

@@ -25,7 +25,7 @@ export class DoubleFaultWorld extends World {
   play (): Record<string, number[]> {
     this.found()
     for (const node of this.nodes) node.start()
-    this.until('the group takes ids', LIMIT_MS, () => this.members.every(({ hosts }) => hosts.get(this.name)?.writes.committed !== undefined))
+    this.until('the group serves', LIMIT_MS, () => this.members.every(({ hosts }) => hosts.get(this.name)?.leader !== undefined))
     const [results] = this.await('all calls end', LIMIT_MS, async () => await Promise.all([
       Promise.all(this.nodes.map(async node => [node.name, await this.write(node)] as const)),
       this.strike()

@@ -35,7 +35,7 @@ export class OrderWorld extends World {
     this.found()
     for (const node of this.nodes) node.start()
     this.until('the group takes ids', LIMIT_MS, () => this.nodes.every(({ isClient, hosts }) => {
-      return isClient || hosts.get(this.name)?.writes.committed !== undefined
+      return isClient || hosts.get(this.name)?.leader !== undefined
     }))
     const leader = this.nodes.find(({ hosts }) => hosts.get(this.name)?.leading) as SimNode
     const callers = this.nodes.filter(node => node !== leader || PASSING.some(passing => passing === failure))

@@ -1,4 +1,3 @@
-import { NEEDED_SETS } from '../../../../src/base/command-set.js'
 import { drawPlan, faultKinds } from '../plan.js'
 import { Random } from '../../random.js'
 import type { FaultKind, Plan } from '../plan.js'
@@ -35,7 +34,7 @@ export function drawRepeats (seed: number): { topics: ReadonlySet<Topic>, plan: 
     meetAfterMs: undefined,
     chaosMs: CHAOS_MS,
     every: { ...every, transfer: random.int(200, 800) },
-    older: older.map(index => ({ index, commandSet: NEEDED_SETS.writeIds - 1, upgradeAtMs: random.int(300, CHAOS_MS / 2) })),
+    older: older.map(index => ({ index, upgradeAtMs: random.int(300, CHAOS_MS / 2) })),
     writeMemory: { entryBytes: topics.has('budget') ? random.pick([500, 2_000, 8_000]) : 16 << 20, resultBytes: random.pick([0, 600]) }
   }
   return { topics, plan }

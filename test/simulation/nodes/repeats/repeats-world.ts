@@ -50,11 +50,7 @@ export class RepeatsWorld extends World {
   }
 
   override async serve (from: SimNode, to: SimNode, body: RequestBody): Promise<Answer | undefined> {
-    if (body.propose !== undefined) return await this.serveWrite(from, to, body)
-    const answer = await super.serve(from, to, body)
-    if (answer?.peerList === undefined || this.upgrades.isDone) return answer
-    // Otherwise, no client would send an id to an old group.
-    return { ...answer, peerList: { ...answer.peerList, committed: answer.peerList.committed ?? 0 } }
+    return body.propose === undefined ? await super.serve(from, to, body) : await this.serveWrite(from, to, body)
   }
 
   /** A follower gets the writes that the second client sends to the leader, so that they take two hops. */

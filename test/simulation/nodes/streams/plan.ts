@@ -1,4 +1,3 @@
-import { NEEDED_SETS } from '../../../../src/base/command-set.js'
 import { drawPlan, faultKinds } from '../plan.js'
 import type { FaultKind, Plan } from '../plan.js'
 import type { Random } from '../../random.js'
@@ -20,7 +19,7 @@ export interface Aim { readonly fault: Fault, readonly step: Step }
 export const firstAim = (seed: number): Aim => ({ fault: FAULTS[seed % FAULTS.length], step: STEPS[seed % STEPS.length] })
 export const isStored = (seed: number): boolean => seed % 5 === 0
 
-export function drawStreamsPlan (seed: number, random: Random): Plan {
+export function drawStreamsPlan (random: Random): Plan {
   const base = drawPlan(random)
   const nodes = random.pick([3, 3, 3, 5])
   const founders = Array.from({ length: nodes }, (_, i) => i)
@@ -38,6 +37,6 @@ export function drawStreamsPlan (seed: number, random: Random): Plan {
     network: { ...base.network, meanMs: random.pick([0.3, 1, 5]), loss: 0 },
     meetAfterMs: undefined,
     every: Object.fromEntries(faultKinds.map(kind => [kind, UNAIMED.includes(kind) ? 2 * base.every[kind] : Infinity])) as Plan['every'],
-    older: isStored(seed) ? [{ index: random.pick(founders), commandSet: NEEDED_SETS.streamedSnapshots - 1 }] : []
+    older: []
   }
 }

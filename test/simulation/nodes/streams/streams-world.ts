@@ -1,3 +1,4 @@
+import { NEEDED_SETS } from '../../../../src/base/command-set.js'
 import { STREAM_IDLE_MS } from '../../../../src/engine/snapshots/outgoing-stream.js'
 import { KvTables } from '../../../../src/kv/store/kv-tables.js'
 import { plainVault } from '../../../../src/storage/index.js'
@@ -30,13 +31,24 @@ export class StreamsWorld extends World {
   readonly faults = new AimedFaults(this, this.random.fork())
   private readonly members = this.nodes.filter(node => !node.isClient)
 
-  constructor (seed: number, options: RunOptions) { super(seed, { ...options, plan: drawStreamsPlan(seed, new Random(~seed)) }) }
+  constructor (seed: number, options: RunOptions) { super(seed, { ...options, plan: drawStreamsPlan(new Random(~seed)) }) }
 
   override makeNetwork (node: SimNode): WindowedNetwork {
     return new WindowedNetwork(this, node, async (transfer, step, take) => await this.faults.around(transfer, step, take))
   }
 
   play (): SeedResult {
+    const { streamedSnapshots } = NEEDED_SETS
+    // A program's own machine always has stored snapshots. The oracles need the key-value store, so that gets them here.
+    if (isStored(this.seed)) Object.assign(NEEDED_SETS, { streamedSnapshots: Infinity })
+    try {
+      return this.transfer()
+    } finally {
+      Object.assign(NEEDED_SETS, { streamedSnapshots })
+    }
+  }
+
+  private transfer (): SeedResult {
     const { workload } = this
     for (const node of this.nodes) node.start()
     this.until('the group forms', LIMIT_MS, () => this.formed())
@@ -89,7 +101,7 @@ export class StreamsWorld extends World {
     const { fault, step } = faults.aim = firstAim(seed)
     this.until(`the fault hits its step (${step}: ${fault})`, LIMIT_MS, () => faults.hits.length > 0)
     const [{ isStreamed }] = faults.hits
-    if (isStreamed === isStored(seed)) this.fail('only a group with older members stores its snapshot', `streamed: ${isStreamed}`)
+    if (isStreamed === isStored(seed)) this.fail('the snapshot has the planned kind', `streamed: ${isStreamed}`)
     nemesis.start()
     this.pass(this.plan.chaosMs)
     faults.aim = undefined
