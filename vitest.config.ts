@@ -8,12 +8,12 @@ const missing = [...SLOW, ...RISKS, ...SPAWNED].find(file => !existsSync(new URL
 if (missing !== undefined) throw new Error(`${missing} does not exist: correct its list in integration/support/test-lists.ts`)
 
 /** Keeps the transformed sources on disk. Transforming them takes each run of Vitest 10 to 20 s. */
-const experimental = { fsModuleCache: true }
+const fsModuleCache = true
 /** Tests import modules past the entry points, which load the polyfill. */
 const SETUP = ['src/base/polyfill.ts', 'test/support/capture-warnings.ts']
 
 const long = {
-  alias, experimental, globalSetup: 'integration/support/bundle.ts', setupFiles: SETUP, maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000
+  alias, fsModuleCache, globalSetup: 'integration/support/bundle.ts', setupFiles: SETUP, maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000
 }
 
 /** Returns the files of a folder, without those of one subfolder. The mode `quick` leaves out the slow files, and `slow` all others. */
@@ -33,13 +33,13 @@ export default defineConfig(({ mode }) => ({
         // No real network, clock or disk (storage tests use a temporary directory). The files share their modules: loading them anew for each file
         // took half of the time.
         test: {
-          name: 'unit', alias, experimental, ...filesOf(mode, 'test', 'simulation'), setupFiles: ['test/support/property-seed.ts', ...SETUP],
+          name: 'unit', alias, fsModuleCache, ...filesOf(mode, 'test', 'simulation'), setupFiles: ['test/support/property-seed.ts', ...SETUP],
           isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 120_000
         }
       },
       {
         test: {
-          name: 'simulation', experimental, ...filesOf(mode, 'test/simulation'), setupFiles: SETUP,
+          name: 'simulation', fsModuleCache, ...filesOf(mode, 'test/simulation'), setupFiles: SETUP,
           isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 300_000
         }
       },
@@ -48,7 +48,7 @@ export default defineConfig(({ mode }) => ({
         test: {
           name: 'integration',
           alias,
-          experimental,
+          fsModuleCache,
           ...filesOf(mode, 'integration', 'long'),
           globalSetup: 'integration/support/bundle.ts',
           setupFiles: SETUP,

@@ -1,12 +1,12 @@
 // Checks a tarball from `npm pack` with publint and attw: node scripts/check-package.js TARBALL
-import spawn from 'cross-spawn'
+import { spawnSync } from 'cross-spawn'
 import { fileURLToPath } from 'node:url'
 
 const [tarball, ...others] = process.argv.slice(2)
 if (tarball === undefined || others.length > 0) throw new Error('Name one tarball: npm run check:package -- raftmesh-VERSION.tgz')
 
 function check (tool, ...args) {
-  const { status, error } = spawn.sync(fileURLToPath(new URL(`../node_modules/.bin/${tool}`, import.meta.url)), args, { stdio: 'inherit' })
+  const { status, error } = spawnSync(fileURLToPath(new URL(`../node_modules/.bin/${tool}`, import.meta.url)), args, { stdio: 'inherit' })
   if (error) throw error
   if (status !== 0) process.exitCode = 1
 }

@@ -68,7 +68,7 @@ class HashicorpConnection {
   private constructor (socket: Socket) {
     this.#socket = socket
     socket.setNoDelay(true)
-    socket.on('data', data => { this.#receive(data) })
+    socket.on('data', (data: Buffer) => { this.#receive(data) })
     socket.on('error', () => {}) // 'close' follows, and rejects the calls
     socket.on('close', () => {
       for (const call of this.#calls.values()) call.reject(new Error('the connection was closed'))

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createServer, request as sendRequest } from 'node:http'
 import { getRequestListener } from '@hono/node-server'
 import { Hono } from 'hono'
+import { mount } from 'hono/mount'
 import type { Gateway } from '../../src/addons/gateway/index.js'
 import type { HttpBindings } from '@hono/node-server'
 import type { RequestListener } from 'node:http'
@@ -30,7 +31,7 @@ export const mounts: Readonly<Record<'listener' | 'fetch', (web: Gateway, path: 
     web.listener(request, response)
   },
   fetch: (web, path) => {
-    const app = new Hono().mount(path || '/', async (request: Request, env: HttpBindings) => await web.fetch(request, env))
+    const app = new Hono().all(`${path}/*`, mount(async (request: Request, env: HttpBindings) => await web.fetch(request, env)))
     const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false })
     return (request, response) => { void listener(request, response) }
   }

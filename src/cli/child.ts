@@ -49,7 +49,7 @@ export async function runCommand (
   { env, until, renew, output, input, onOutput, graceMs = GRACE_MS, onMissing, platform = process.platform }: CommandOptions
 ): Promise<number> {
   // Node.js does not run .cmd programs such as npm. They need cmd.exe, which has its own rules for quoting.
-  const start = platform === 'win32' ? (await import('cross-spawn')).default : spawn
+  const start = platform === 'win32' ? (await import('cross-spawn')).spawn : spawn
   for (const signal of until) signal.throwIfAborted()
   using linked = new LinkedSignal(until)
   const running = supervisedCommands()

@@ -3,7 +3,7 @@ import { allocateShared, asPlainBytes } from '../base/bytes.js'
 import { writeU32, writeU64 } from '../base/codec.js'
 import { free } from '../base/memory/free.js'
 import { writeHmac } from './hmac.js'
-import type { Cipher, Decipher } from 'node:crypto'
+import type { Cipheriv, Decipheriv } from 'node:crypto'
 
 const ALGORITHM = 'aes-256-gcm'
 const COUNTER_NONCE_BYTES = 12
@@ -73,7 +73,7 @@ function sealInto (out: Uint8Array, key: Uint8Array, nonce: Uint8Array, plain: U
 }
 
 /** Passes the input through the cipher, into `out` from `start` on. `out` may be the input itself. */
-function pass (cipher: Cipher | Decipher, input: Uint8Array, out: Uint8Array, start: number): Uint8Array {
+function pass (cipher: Cipheriv | Decipheriv, input: Uint8Array, out: Uint8Array, start: number): Uint8Array {
   for (let at = 0; at < input.length; at += SLICE_BYTES) {
     const part = input.length > SLICE_BYTES ? input.subarray(at, at + SLICE_BYTES) : input
     const slice = cipher.update(part)

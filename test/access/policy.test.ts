@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../src/errors.js'
 import {
@@ -40,8 +40,8 @@ describe('roles', () => {
     expect(roleAt(emptyPolicy, 'x', bytes('k'), 'write')).toBe('write')
   })
 
-  it('for a prefix are limited by the lowest and the highest role of its keys', () => {
-    fc.assert(fc.property(policy, fc.constantFrom('x', 'y', 'z'), key, key, fc.constantFrom(...ROLES), (p, peer, prefix, rest, fallback) => {
+  it('for a prefix are limited by the lowest and the highest role of its keys', async () => {
+    await fc.assert(fc.property(policy, fc.constantFrom('x', 'y', 'z'), key, key, fc.constantFrom(...ROLES), (p, peer, prefix, rest, fallback) => {
       const at = roleAt(p, peer, bytes(prefix + rest), fallback)
       expect(atLeast(at, leastRoleWithin(p, peer, under(prefix), fallback))).toBe(true)
       expect(atLeast(bestRole(p, peer, fallback), at)).toBe(true)
@@ -65,20 +65,20 @@ describe('the encoding of a policy', () => {
     expect(closesLog(undefined)).toBe(false)
   })
 
-  it('is reversible, and the same for equal policies', () => {
-    fc.assert(fc.property(policy, p => {
+  it('is reversible, and the same for equal policies', async () => {
+    await fc.assert(fc.property(policy, p => {
       expect(decodePolicy(encodePolicy(p))).toEqual(p)
       expect(encodePolicy(decodePolicy(encodePolicy(p)))).toBe(encodePolicy(p))
     }))
   })
 
-  it('is refused if it is invalid', () => {
+  it('is refused if it is invalid', async () => {
     const mutated = fc.tuple(policy, fc.nat(), fc.string({ maxLength: 3 })).map(([p, at, put]) => {
       const good = encodePolicy(p)
       const i = at % good.length
       return good.slice(0, i) + put + good.slice(i + 1)
     })
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.json(), mutated), text => {
+    await fc.assert(fc.property(fc.oneof(fc.string(), fc.json(), mutated), text => {
       let decoded: Policy
       try {
         decoded = decodePolicy(text)

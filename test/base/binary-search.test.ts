@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { binarySearch, lowerBound } from '../../src/base/binary-search.js'
 
-it('finds the first string that is not before another', () => {
+it('finds the first string that is not before another', async () => {
   const text = fc.string({ maxLength: 2 })
-  fc.assert(fc.property(fc.array(text), text, (list, wanted) => {
+  await fc.assert(fc.property(fc.array(text), text, (list, wanted) => {
     expect(lowerBound(list.sort(), wanted)).toBe(list.filter(other => other < wanted).length)
   }))
 })

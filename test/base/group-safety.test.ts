@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NO_NODE_FACTS, safetyOf, withSilent } from '../../src/base/group-safety.js'
 import type { GroupSafety, SafetyView, Shortage, WeakPath } from '../../src/base/group-safety.js'
@@ -35,7 +35,7 @@ function commitsWithout (dead: string[], { voters, outgoing = [], leader, silent
 describe('the safety of a group', () => {
   const three = { voters: ['a', 'b', 'c'], leader: 'a' }
 
-  it('is the largest number of nodes whose death the rest always survives', () => {
+  it('is the largest number of nodes whose death the rest always survives', async () => {
     const nodes = ['a', 'b', 'c', 'd', 'e']
     const few = fc.subarray(nodes, { maxLength: 1 })
     const ends = fc.subarray(nodes, { minLength: 2, maxLength: 2 }) as fc.Arbitrary<[string, string]>
@@ -48,7 +48,7 @@ describe('the safety of a group', () => {
       stalled: few,
       paths: fc.array(fc.record({ ends, relay, spares: fc.subarray(['spare', 'c']) }), { maxLength: 4 })
     })
-    fc.assert(fc.property(situations, situation => {
+    await fc.assert(fc.property(situations, situation => {
       const fatal = subsets([...nodes, 'relay', 'spare']).sort((a, b) => a.length - b.length).find(dead => !commitsWithout(dead, situation)) as string[]
       expect(Math.max(-1, safety(situation).faultTolerance)).toBe(fatal.length - 1)
     }), { numRuns: 400 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TooLargeError } from '../../src/errors.js'
 import { JsonSource, MAX_DEPTH } from '../../src/base/json-source.js'
@@ -30,7 +30,7 @@ describe('an imported entry', () => {
 
   it('keeps any JSON value, without the white space between tokens', async () => {
     const long = Array.from({ length: 10_000 }, (_, i) => ({ 'a "b" ': [i, ' \\'] }))
-    await fc.assert(fc.asyncProperty(fc.array(fc.jsonValue()), async value => {
+    await fc.assert(fc.property(fc.array(fc.jsonValue()), async value => {
       const text = JSON.stringify(value, null, '\t ')
       expect(await entriesOf(`{"key":"k","value": ${text} }`)).toEqual([{ key: 'k', value: JSON.stringify(value) }])
       expect(JsonSource.parse(text)).toEqual(JSON.parse(text))

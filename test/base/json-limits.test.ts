@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TooLargeError } from '../../src/errors.js'
 import { checkJsonShape } from '../../src/base/json-limits.js'
@@ -17,8 +17,8 @@ function shapeOf (value: unknown): { depth: number, values: number, items: numbe
 }
 
 describe('the shape of a JSON text', () => {
-  it('passes exactly at each limit, and is refused one below it', () => {
-    fc.assert(fc.property(fc.jsonValue(), fc.constantFrom(0, 2), fc.boolean(), (value, indent, asBytes) => {
+  it('passes exactly at each limit, and is refused one below it', async () => {
+    await fc.assert(fc.property(fc.jsonValue(), fc.constantFrom(0, 2), fc.boolean(), (value, indent, asBytes) => {
       const source = JSON.stringify([value, { '"\\[{,': 'é\\"],' }], undefined, indent)
       const text = asBytes ? Buffer.from(source) : source
       const shape = shapeOf(JSON.parse(source))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { isPaddedVarint, MAX_VARINT_BYTES, readVarint, varintEnd, varintSize, writeVarint } from '../../src/base/varint.js'
 
@@ -11,8 +11,8 @@ it.each([
   expect(out.toString('hex')).toBe(encoded)
 })
 
-it('reads every safe integer that it has written', () => {
-  fc.assert(fc.property(fc.oneof(fc.nat(), fc.maxSafeNat()), value => {
+it('reads every safe integer that it has written', async () => {
+  await fc.assert(fc.property(fc.oneof(fc.nat(), fc.maxSafeNat()), value => {
     const bytes = new Uint8Array(16).fill(0xff)
     const end = writeVarint(bytes, 3, value)
     expect([varintEnd(bytes, 3, MAX_VARINT_BYTES), readVarint(bytes, 3, end), isPaddedVarint(bytes, 3, end)]).toEqual([end, value, false])

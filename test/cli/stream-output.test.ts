@@ -1,5 +1,5 @@
 import { PassThrough, Writable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { printPieces, table, toJson } from '../../src/cli/output.js'
 import { streamOutput } from '../../src/cli/stream-output.js'
@@ -20,8 +20,8 @@ describe.each([['a terminal', true], ['a pipe', false]])('a line to %s', (_name,
     expect(String(printed(isTTY, output => { output.out(text); output.err(text) }))).toBe(`${shown}\n${shown}\n`)
   })
 
-  it('keeps the value of JSON', () => {
-    fc.assert(fc.property(fc.string({ unit: fc.oneof(fc.constantFrom('\\', '"', '\x7f', '\x9b', '\u202e', '\n'), fc.string({ unit: 'binary' })) }), text => {
+  it('keeps the value of JSON', async () => {
+    await fc.assert(fc.property(fc.string({ unit: fc.oneof(fc.constantFrom('\\', '"', '\x7f', '\x9b', '\u202e', '\n'), fc.string({ unit: 'binary' })) }), text => {
       expect(JSON.parse(String(printed(isTTY, output => { output.out(toJson({ [text]: text })) })))).toEqual({ [text]: text })
     }))
   })

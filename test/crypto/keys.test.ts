@@ -1,5 +1,5 @@
 import { createCipheriv, createHmac } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EncryptionKeyError } from '../../src/errors.js'
 import { deriveKey, EncryptionKey, encodeFields, generateEncryptionKey, KeyRing, openAt, openSealed, sealAt, SealError, Sealer } from '../../src/crypto/index.js'
@@ -27,8 +27,8 @@ describe('derivation', () => {
     expect(new Set(keys).size).toBe(keys.length)
   })
 
-  it('encodes different lists of fields differently', () => {
-    fc.assert(fc.property(fc.array(fc.string()), fc.array(fc.string()), (a, b) => (hex(encodeFields(a)) === hex(encodeFields(b))) === (JSON.stringify(a) === JSON.stringify(b))))
+  it('encodes different lists of fields differently', async () => {
+    await fc.assert(fc.property(fc.array(fc.string()), fc.array(fc.string()), (a, b) => (hex(encodeFields(a)) === hex(encodeFields(b))) === (JSON.stringify(a) === JSON.stringify(b))))
   })
 })
 
@@ -47,8 +47,8 @@ describe('sealing', () => {
     expect(new Set(nonces).size).toBe(8)
   })
 
-  it('opens what was sealed, and nothing else', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), fc.uint8Array({ maxLength: 16 }), fc.nat(), fc.nat(255), (plain, place, at, flip) => {
+  it('opens what was sealed, and nothing else', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), fc.uint8Array({ maxLength: 16 }), fc.nat(), fc.nat(255), (plain, place, at, flip) => {
       const record = new Sealer(SECRET, OTHER).seal(plain, place, Uint8Array.of(7))
       const [nonce, sealed] = [record.subarray(1, 17), record.subarray(17)]
       expect(record[0]).toBe(7)

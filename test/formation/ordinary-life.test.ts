@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { emptyRecord, pruneRecord } from '../../src/formation/pure/group-record.js'
 import { MemberHealth } from '../../src/formation/pure/member-health.js'
@@ -98,8 +98,8 @@ const event: fc.Arbitrary<Event> = fc.record({
 })
 
 describe('a group with a steward', () => {
-  it('can always write unless it loses a majority at once, and ends with the best possible fault tolerance', () => {
-    fc.assert(fc.property(fc.array(event, { maxLength: 60 }), fc.constantFrom(1, 3, 5, 9), (events, maxVoters) => {
+  it('can always write unless it loses a majority at once, and ends with the best possible fault tolerance', async () => {
+    await fc.assert(fc.property(fc.array(event, { maxLength: 60 }), fc.constantFrom(1, 3, 5, 9), (events, maxVoters) => {
       const life = new Life(maxVoters)
       const down: MemberId[] = []
       for (const { type, which, after } of events) {

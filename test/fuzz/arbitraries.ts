@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ChangeOp, Consistency } from '../../src/wire/index.js'
 import { bytesUpTo } from './support.js'
 import type { Configuration } from '../../src/raft/types.js'

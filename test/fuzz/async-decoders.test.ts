@@ -1,5 +1,5 @@
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ForeignClusterError, MalformedFrameError, NotAuthorizedError } from '../../src/errors.js'
 import { signJoin, verifyJoin } from '../../src/formation/join-request.js'
@@ -41,7 +41,7 @@ describe('a snapshot of the key-value machine', () => {
   }
 
   it('is decoded as it was encoded, in pieces of any size', async () => {
-    await fc.assert(fc.asyncProperty(items, fc.integer({ min: 1, max: 50 }), async (items, size) => {
+    await fc.assert(fc.property(items, fc.integer({ min: 1, max: 50 }), async (items, size) => {
       const bytes = await kvSnapshot(items)
       await check(bytes, size)
       expectSame((await collect(decodeKvSnapshot(stream(bytes)))).flat(), items)
@@ -50,8 +50,8 @@ describe('a snapshot of the key-value machine', () => {
 
   it('is decoded correctly or refused after any mutation', async () => {
     // Encoding is asynchronous, which arbitraries do not support. So use samples.
-    const samples = await Promise.all(fc.sample(items, { numRuns: 30, seed: 7 }).map(kvSnapshot))
-    await fc.assert(fc.asyncProperty(fc.oneof(bytesUpTo(100), mutated(fc.constantFrom(...samples))), fc.integer({ min: 1, max: 50 }), check), runs(500))
+    const samples = await Promise.all((await fc.sample(items, { numRuns: 30, seed: 7 })).map(kvSnapshot))
+    await fc.assert(fc.property(fc.oneof(bytesUpTo(100), mutated(fc.constantFrom(...samples))), fc.integer({ min: 1, max: 50 }), check), runs(500))
   })
 })
 
@@ -64,7 +64,7 @@ describe('a chunk of a snapshot', () => {
       if (raw[i].length > CHUNK_BYTES) expect(back).toBe(refused)
       else expect(back !== refused && Buffer.compare(back, raw[i])).toBe(0)
     }
-    await fc.assert(fc.asyncProperty(fc.oneof(bytesUpTo(200), mutated(fc.constantFrom(...valid.filter(data => data.length < 20_000)))), async data => {
+    await fc.assert(fc.property(fc.oneof(bytesUpTo(200), mutated(fc.constantFrom(...valid.filter(data => data.length < 20_000)))), async data => {
       const back = await attemptAsync(async () => await decompress(data), [CodecError])
       if (back !== refused) expect(back.length).toBeLessThanOrEqual(CHUNK_BYTES)
     }), runs(200))
@@ -82,7 +82,7 @@ describe('a request to join', () => {
       const valid = fc.constantFrom(own[name], others[name])
       return fc.oneof(fc.constant(own[name]), valid, mutated(valid), bytesUpTo(200))
     }
-    await fc.assert(fc.asyncProperty(part('body'), part('publicKey'), part('signature'), async (body, publicKey, signature) => {
+    await fc.assert(fc.property(part('body'), part('publicKey'), part('signature'), async (body, publicKey, signature) => {
       const got = await attemptAsync(async () => await verifyJoin({ body, publicKey, signature }, group), [MalformedFrameError, NotAuthorizedError, ForeignClusterError])
       if (got === refused) return
       expect([hex(own.body), hex(others.body)]).toContain(hex(body))

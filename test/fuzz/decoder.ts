@@ -1,4 +1,4 @@
-import type fc from 'fast-check'
+import type * as fc from 'fast-check'
 import type { ErrorClass } from './support.js'
 
 /** A decoder of bytes from a peer or from disk, with its guarantees. */

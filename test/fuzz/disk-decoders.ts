@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FormationError, StoreCorruptError } from '../../src/errors.js'
 import { decodeRecord, encodeRecord } from '../../src/formation/codec.js'
 import { decodeKvCommand, encodeKvCommand, KvCommandError } from '../../src/kv/definitions/kv-command.js'

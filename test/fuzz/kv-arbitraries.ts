@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
 import { MAX_SESSION_SECRET } from '../../src/kv/commands/kv-types.js'
 import { count } from './arbitraries.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { MalformedFrameError, RaftMeshError } from '../../src/errors.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
@@ -68,7 +68,7 @@ describe('a link stream from a peer', () => {
     .map(([lane, list]) => joinFrames([encodeHello(lane), ...list.filter(frame => frame.length > 0)]))
 
   it('is accepted, or closed with an error, and is released once', async () => {
-    await fc.assert(fc.asyncProperty(fc.oneof(lane, mutated(lane)), cuts, async (bytes, sizes) => {
+    await fc.assert(fc.property(fc.oneof(lane, mutated(lane)), cuts, async (bytes, sizes) => {
       const { streams, link, malformed, clock } = inbound({ offered: async () => undefined, received: async () => {}, failed: () => {} })
       const on = new FakeStream()
       streams.onStream(on.asStream, fakeConnection)
@@ -105,7 +105,7 @@ describe('a snapshot from a peer', () => {
 
   it('is received correctly, or fails once with an error that says why', async () => {
     let received = 0
-    await fc.assert(fc.asyncProperty(order, harm, async (order, harm) => {
+    await fc.assert(fc.property(order, harm, async (order, harm) => {
       const target = await group()
       const failures: Error[] = []
       const got: Uint8Array[] = []
@@ -141,7 +141,7 @@ describe('a snapshot from a peer', () => {
   const answers = fc.oneof(fc.constant([encodeAccept(0), encodeAck(3), encodeDone()]), fc.array(fc.oneof(answer, mutated(answer)), { maxLength: 8 }))
 
   it('is sent, or fails with an error that says why, whatever the receiver responds', async () => {
-    await fc.assert(fc.asyncProperty(answers, async answers => {
+    await fc.assert(fc.property(answers, async answers => {
       const on = new FakeStream()
       const from = async function * (next: number): AsyncGenerator<SnapshotChunk> { yield * chunks.slice(next) }
       const offer = decodeLinkFrame(frames[0]).offer

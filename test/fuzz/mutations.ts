@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** Wrong lengths in all integer encodings that are used here: varints of 5, 8 and 10 bytes, and big-endian integers of 4 and 8 bytes. */
 const liars: readonly Uint8Array[] = [

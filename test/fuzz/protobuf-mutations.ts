@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { joined } from './mutations.js'
 
 /** A field of a message: its number, its wire type, and its encoded value. For wire type 2, the value excludes the length. */

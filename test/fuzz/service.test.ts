@@ -1,6 +1,6 @@
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TypedEventEmitter } from 'main-event'
 import { describe, expect, it } from 'vitest'
 import { RaftMeshError } from '../../src/errors.js'
@@ -83,14 +83,14 @@ describe('a client with invalid responses', () => {
   }
 
   it.each(Object.keys(calls))('returns a result or an error of raftmesh: %s', async call => {
-    await fc.assert(fc.asyncProperty(strange, async answer => {
+    await fc.assert(fc.property(strange, async answer => {
       await attemptAsync(async () => await calls[call](client(() => answer)), [RaftMeshError])
     }), runs(50))
   })
 
   it('does not list keys forever if each page says that there are more', async () => {
     const page = fc.array(fc.uint8Array({ minLength: 1, maxLength: 2 }), { maxLength: 4 })
-    await fc.assert(fc.asyncProperty(fc.array(page, { minLength: 1, maxLength: 4 }), async pages => {
+    await fc.assert(fc.property(fc.array(page, { minLength: 1, maxLength: 4 }), async pages => {
       let asked = 0
       const on = client(() => {
         // There are fewer keys of two bytes than this, so the list would never end.
@@ -108,7 +108,7 @@ describe('the peers in the response of a peer', () => {
   const places = fc.array(fc.record({ peers: fc.array(fc.nat(8)), report: fc.option(fc.uint8Array({ maxLength: 70 }), { nil: undefined }) }), { maxLength: 3 })
 
   it('are accepted if their ids are valid, whatever else is in the list', async () => {
-    await fc.assert(fc.asyncProperty(infos, places, async (peers, places) => {
+    await fc.assert(fc.property(infos, places, async (peers, places) => {
       const named: string[] = []
       const clock = new ManualClock()
       const exchange = new PeerExchange({
@@ -132,7 +132,7 @@ describe('the peers in the response of a peer', () => {
 
 describe('the stored addresses', () => {
   it('are ignored if they cannot be read', async () => {
-    await fc.assert(fc.asyncProperty(fc.array(fc.tuple(name, fc.uint8Array({ maxLength: 100 })), { maxLength: 4 }), async entries => {
+    await fc.assert(fc.property(fc.array(fc.tuple(name, fc.uint8Array({ maxLength: 100 })), { maxLength: 4 }), async entries => {
       const on = new MemoryOrderedStore()
       await on.batch(entries.map(([peer, value]) => ({ type: 'put', key: nodeKey(`address/${peer}`), value })), { sync: true })
       const book = new AddressBook({

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { commands, config, metaAt, store, stream, write } from '../storage/support.js'
 import type { KeyRing } from '../../src/crypto/index.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
 import { KeyRing } from '../../src/crypto/index.js'
@@ -72,7 +72,7 @@ describe.each([['storage', undefined], ['encrypted storage', new KeyRing(new Uin
   const encryption = keys === undefined ? {} : { keys }
 
   it('opens with the written data', async () => {
-    await fc.assert(fc.asyncProperty(world, async ({ steps, other }) => {
+    await fc.assert(fc.property(world, async ({ steps, other }) => {
       const on = new MemoryOrderedStore()
       const written = await history(on, HERE, 1, steps, keys)
       const beside = await history(on, OTHER, 2, other, keys)
@@ -87,7 +87,7 @@ describe.each([['storage', undefined], ['encrypted storage', new KeyRing(new Uin
   })
 
   it('with one damaged record opens with the written data, or refuses to open', async () => {
-    await fc.assert(fc.asyncProperty(world, damage, async ({ steps, other }, how) => {
+    await fc.assert(fc.property(world, damage, async ({ steps, other }, how) => {
       const on = new MemoryOrderedStore()
       const written = await history(on, HERE, 1, steps, keys)
       await history(on, OTHER, 2, other, keys)

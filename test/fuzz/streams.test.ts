@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError, ProtocolVersionError, RaftMeshError } from '../../src/errors.js'
 import { CommandConnection } from '../../src/wire/command/command-connection.js'
@@ -51,8 +51,8 @@ function cutInto (parts: Iterable<Uint8Array>, maxFrame: number): { frames: stri
 }
 
 describe('a stream of frames', () => {
-  it('is split into the same frames, and refused at the same position, for pieces of any size', () => {
-    fc.assert(fc.property(stream, cuts, fc.constantFrom(150, MAX_FRAME), ({ before, bytes }, sizes, maxFrame) => {
+  it('is split into the same frames, and refused at the same position, for pieces of any size', async () => {
+    await fc.assert(fc.property(stream, cuts, fc.constantFrom(150, MAX_FRAME), ({ before, bytes }, sizes, maxFrame) => {
       const whole = cutInto([bytes], maxFrame)
       expectSame(cutInto(pieces(bytes, sizes), maxFrame), whole)
       expectSame(cutInto(pieces(bytes, [1]), maxFrame), whole)
@@ -61,7 +61,7 @@ describe('a stream of frames', () => {
   })
 
   it('ends once, with the error of the reader, and delivers no more frames after it', async () => {
-    await fc.assert(fc.asyncProperty(stream, cuts, fc.nat(8), fc.boolean(), async ({ bytes }, sizes, failsAt, throws) => {
+    await fc.assert(fc.property(stream, cuts, fc.nat(8), fc.boolean(), async ({ bytes }, sizes, failsAt, throws) => {
       const on = new FakeStream()
       const ends: Array<Error | undefined> = []
       let seen = 0
@@ -97,8 +97,8 @@ describe('a request', () => {
     expect(bytes.length).toBeLessThanOrEqual(requestBytes(r) + 2 * r.namespace.length)
   }
 
-  it('has no more bytes than the estimate says', () => {
-    fc.assert(fc.property(request, isCounted), runs(100))
+  it('has no more bytes than the estimate says', async () => {
+    await fc.assert(fc.property(request, isCounted), runs(100))
     isCounted({ id: 1, namespace: '', forwarded: false, timeoutMs: 0, transfer: { peer: 'x'.repeat(9_000) } })
   })
 })
@@ -111,7 +111,7 @@ const conversation = fc.tuple(fc.array(requests.map(frameOf), { maxLength: 4 }),
 
 describe('the server side of a command stream', () => {
   it('responds to each request once, releases its slot, and closes only with a documented error', async () => {
-    await fc.assert(fc.asyncProperty(fc.oneof(conversation, mutated(conversation)), cuts, fc.boolean(), async (bytes, sizes, fails) => {
+    await fc.assert(fc.property(fc.oneof(conversation, mutated(conversation)), cuts, fc.boolean(), async (bytes, sizes, fails) => {
       const clock = new ManualClock()
       const on = new FakeStream()
       const trouble: string[] = []
@@ -158,7 +158,7 @@ describe('the client side of a command stream', () => {
     .map(list => joinFrames([encodeCommandHello(), ...list.map(responses => encodeFrame(CommandFrame, { requests: [], responses, cancels: [] }))]))
 
   it('ends each request once, with a response or an error that says whether it was sent', async () => {
-    await fc.assert(fc.asyncProperty(fc.oneof(answers, mutated(answers)), cuts, async (bytes, sizes) => {
+    await fc.assert(fc.property(fc.oneof(answers, mutated(answers)), cuts, async (bytes, sizes) => {
       const clock = new ManualClock()
       const on = new FakeStream()
       const client = new CommandConnection(on.asStream, PEER, { maxFrameBytes: MAX_FRAME, maxInflight: 10, maxInflightBytes: 1 << 20, self: PEER, salt: new Uint8Array(32) })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { commands, parseCommand } from '../../src/cli/args.js'
 import { UsageError } from '../../src/cli/usage-error.js'
@@ -22,8 +22,8 @@ describe('a command line', () => {
   const word = fc.oneof(anyText, fc.constantFrom(...Object.keys(commands), ...options, '--', '-', '-h', '-n', '-lj', '--help', 'help', '/raft/a', '1e999', '0x10', '__proto__'))
   const names = [...Object.keys(commands), ...Object.keys({ ...commands.start.options, ...commands.keys.options })]
 
-  it('is parsed, or refused with a usage error', () => {
-    fc.assert(fc.property(fc.array(word, { maxLength: 7 }), argv => {
+  it('is parsed, or refused with a usage error', async () => {
+    await fc.assert(fc.property(fc.array(word, { maxLength: 7 }), argv => {
       const parsed = attempt(() => parseCommand(argv), [UsageError])
       if (parsed === refused || !('command' in parsed)) return
       expect(Object.keys(commands)).toContain(parsed.command)
@@ -51,8 +51,8 @@ describe('options of a program', () => {
     machine: anything, role: anything, maxVoters: anything, leaseReads: anything
   })
 
-  it('of join are resolved to numbers in their ranges, or refused', () => {
-    fc.assert(fc.property(join, options => {
+  it('of join are resolved to numbers in their ranges, or refused', async () => {
+    await fc.assert(fc.property(join, options => {
       const resolved = attempt(() => resolveJoinOptions(options as JoinOptions), [InvalidArgumentError])
       if (resolved === refused) return
       const { timings, limits, snapshots, bootstrap, maxVoters, requestMs } = resolved
@@ -62,8 +62,8 @@ describe('options of a program', () => {
     }), runs(1_500))
   })
 
-  it('of clients, the service, reads and writes are accepted or refused', () => {
-    fc.assert(fc.property(some({ peers: fc.oneof(anything, fc.array(anything)), timeouts: some({ request: anything, attempt: anything }) }), anything, anything, (client, a, b) => {
+  it('of clients, the service, reads and writes are accepted or refused', async () => {
+    await fc.assert(fc.property(some({ peers: fc.oneof(anything, fc.array(anything)), timeouts: some({ request: anything, attempt: anything }) }), anything, anything, (client, a, b) => {
       attempt(() => resolveClientOptions(client as never), [InvalidArgumentError])
       attempt(() => resolveInit(a as never), [InvalidArgumentError])
       attempt(() => resolveKeys(a as never), [InvalidArgumentError])
@@ -77,9 +77,9 @@ describe('options of a program', () => {
 })
 
 describe('names', () => {
-  it('of namespaces are valid or refused', () => {
+  it('of namespaces are valid or refused', async () => {
     const near = fc.stringMatching(/^\/raft(\/[A-Za-z0-9._-]{1,5}){0,3}.?$/)
-    fc.assert(fc.property(fc.oneof(anything, near), namespace => {
+    await fc.assert(fc.property(fc.oneof(anything, near), namespace => {
       if (attempt(() => { checkNamespace(namespace) }, [InvalidNamespaceError]) === refused) return
       expect(namespace).toMatch(/^\/raft(\/[A-Za-z0-9._-]+)+$/)
       expect((namespace as string).length).toBeLessThanOrEqual(255)
@@ -87,8 +87,8 @@ describe('names', () => {
     }), runs(300))
   })
 
-  it('of members can be split into their parts, or are refused', () => {
-    fc.assert(fc.property(anyText, anyText, (peer, incarnation) => {
+  it('of members can be split into their parts, or are refused', async () => {
+    await fc.assert(fc.property(anyText, anyText, (peer, incarnation) => {
       const member = attempt(() => memberId(peer, incarnation), [InvalidArgumentError])
       if (member !== refused) expect([peerOf(member), incarnationOf(member)]).toEqual([peer, incarnation])
       attempt(() => peerOf(peer), [InvalidArgumentError])
@@ -97,13 +97,13 @@ describe('names', () => {
     }), runs(200))
   })
 
-  it('of addresses are accepted, skipped or refused', () => {
+  it('of addresses are accepted, skipped or refused', async () => {
     const part = fc.constantFrom(
       '', 'ip4', '127.0.0.1', 'tcp', '4001', 'p2p', '12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe', 'dns4', 'a.b', 'unix', 'ip6', '::1', 'ws',
       'p2p-circuit', '99999', 'x', '%2f', 'ip6zone', 'certhash'
     )
     const address = fc.oneof(anyText, fc.array(part, { maxLength: 7 }).map(parts => `/${parts.join('/')}`))
-    fc.assert(fc.property(fc.array(address, { maxLength: 3 }), list => {
+    await fc.assert(fc.property(fc.array(address, { maxLength: 3 }), list => {
       expect(parseAddresses(list).length).toBeLessThanOrEqual(list.length)
       attempt(() => parseBootstrap(list), [BootstrapError])
     }), runs(200))

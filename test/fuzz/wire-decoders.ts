@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MalformedFrameError, ProtocolVersionError } from '../../src/errors.js'
 import { BlockError, decodeBlock, encodeBlock } from '../../src/raft/block.js'
 import { ConfigurationError, decodeConfiguration, encodeConfiguration } from '../../src/raft/configuration.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Random } from '../simulation/random.js'
 import { writesOf, type Action, type Operation, type Write } from './history.js'
 

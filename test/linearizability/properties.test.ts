@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { anyHistory, trueHistory, type Load } from './arbitraries.js'
 import { bruteForce } from './brute-force.js'
@@ -12,10 +12,10 @@ const load: fc.Arbitrary<Load> = fc.record({
 })
 
 describe('the search and the test of all orders', () => {
-  it('agree on short histories, most of which are wrong', () => {
+  it('agree on short histories, most of which are wrong', async () => {
     let good = 0
     let bad = 0
-    fc.assert(fc.property(anyHistory, operations => {
+    await fc.assert(fc.property(anyHistory, operations => {
       const expected = bruteForce(operations)
       if (expected) good++
       else bad++
@@ -24,13 +24,13 @@ describe('the search and the test of all orders', () => {
     expect(Math.min(good, bad)).toBeGreaterThan(300)
   })
 
-  it('agree on short histories with one changed result', () => {
+  it('agree on short histories with one changed result', async () => {
     const outcomes = { true: 0, false: 0 }
     const tiny: fc.Arbitrary<Load> = fc.record({
       clients: fc.integer({ min: 2, max: 5 }), operations: fc.integer({ min: 4, max: 8 }), keys: fc.constantFrom(1, 2, 3),
       unknown: fc.constantFrom(0, 0.5), deletes: fc.constantFrom(0.1, 0.5), batches: fc.constantFrom(0, 0.5, 1), values: fc.constantFrom(undefined, 1, 2)
     })
-    fc.assert(fc.property(seed, tiny, fc.nat(), fc.nat(), (seed, load, which, what) => {
+    await fc.assert(fc.property(seed, tiny, fc.nat(), fc.nat(), (seed, load, which, what) => {
       const operations = withAnswer(trueHistory(seed, load), which, what)
       const expected = bruteForce(operations)
       outcomes[`${expected}`]++
@@ -41,23 +41,23 @@ describe('the search and the test of all orders', () => {
 })
 
 describe('the history of a correct map', () => {
-  it('is accepted for any load', () => {
-    fc.assert(fc.property(seed, load, (seed, load) => {
+  it('is accepted for any load', async () => {
+    await fc.assert(fc.property(seed, load, (seed, load) => {
       const operations = trueHistory(seed, load)
       expect(checkLinearizable(operations)).toMatchObject({ ok: true, checked: operations.length })
     }), { numRuns: 150 })
   })
 
-  it('is accepted with its operations in any order', () => {
-    fc.assert(fc.property(seed, load.chain(load => fc.tuple(fc.constant(load), fc.infiniteStream(fc.nat()))), (seed, [load, random]) => {
-      const mixed = trueHistory(seed, load).map(operation => ({ operation, at: random.next().value })).sort((a, b) => a.at - b.at).map(({ operation }) => operation)
+  it('is accepted with its operations in any order', async () => {
+    await fc.assert(fc.property(seed, load.chain(load => fc.tuple(fc.constant(load), fc.iterator(fc.nat(), { minLength: Infinity }))), (seed, [load, random]) => {
+      const mixed = trueHistory(seed, load).map(operation => ({ operation, at: random.next().value! })).sort((a, b) => a.at - b.at).map(({ operation }) => operation)
       expect(checkLinearizable(mixed).ok).toBe(true)
     }), { numRuns: 50 })
   })
 
-  it('is refused if a read gets a value that was overwritten before', () => {
+  it('is refused if a read gets a value that was overwritten before', async () => {
     let changed = 0
-    fc.assert(fc.property(seed, load, fc.nat(), (seed, load, which) => {
+    await fc.assert(fc.property(seed, load, fc.nat(), (seed, load, which) => {
       const operations = trueHistory(seed, { ...load, values: undefined })
       const stale = withStaleRead(operations, which)
       if (stale === undefined) return

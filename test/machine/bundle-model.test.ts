@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeBundle, encodeBundle } from '../../src/kv/commands/bundle.js'
 import { KvMachine } from '../../src/kv/kv-machine.js'
@@ -42,7 +42,7 @@ async function changesOf (machine: KvMachine): Promise<unknown[]> {
 it.each([
   ['without', commandLists, 60], ['with', quotaCommandLists, 15]
 ])('commands in bundles, with writes to the store and restarts between them, have the same results as single commands, %s a quota', async (_name, lists, numRuns) => {
-  await fc.assert(fc.asyncProperty(lists, fc.integer(), async (list, seed) => {
+  await fc.assert(fc.property(lists, fc.integer(), async (list, seed) => {
     const next = random(seed)
     const store = new MemoryOrderedStore({ pageEntries: 3 })
     const calm = await openCalm()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError, StoreCorruptError } from '../../src/errors.js'
 import { decodeKvCommand, encodeKvCommand, KvCommandError, Refused } from '../../src/kv/definitions/kv-command.js'
@@ -58,8 +58,8 @@ describe('KV commands', () => {
     expect([...encodeKvCommand({ type: 'queue-configure', queue: 'q', maxAttempts: 3, dedupe: 0 })]).toEqual([22, 1, 0x71, 5, 3, 0])
   })
 
-  it('of every kind are decoded as they were encoded', () => {
-    fc.assert(fc.property(kvCommand, command => { expect(decodeKvCommand(encodeKvCommand(command))).toEqual(command) }), { numRuns: 300, seed: 6 })
+  it('of every kind are decoded as they were encoded', async () => {
+    await fc.assert(fc.property(kvCommand, command => { expect(decodeKvCommand(encodeKvCommand(command))).toEqual(command) }), { numRuns: 300, seed: 6 })
   })
 
   it('are refused if they are malformed, with the same reason on all members', () => {
@@ -104,8 +104,8 @@ describe('KV results', () => {
     expect(decodeKvResult(encodeKvRefused(Refused.malformed))).toEqual({ ok: false, reason: 'malformed' })
   })
 
-  it('of every kind are decoded as they were encoded', () => {
-    fc.assert(fc.property(kvResult, result => { expect(decodeKvResult(encodeKvResult(result))).toEqual(result) }), { numRuns: 200, seed: 7 })
+  it('of every kind are decoded as they were encoded', async () => {
+    await fc.assert(fc.property(kvResult, result => { expect(decodeKvResult(encodeKvResult(result))).toEqual(result) }), { numRuns: 200, seed: 7 })
   })
 
   it('are refused if they are invalid', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeKvResult } from '../../src/kv/definitions/kv-result.js'
 import { attachedKey, decodeLease, leaseIdOf } from '../../src/kv/rules/leases.js'
@@ -28,8 +28,8 @@ const sorted = (rows: Iterable<KvRow>): KvRow[] => [...rows].sort((a, b) => byte
 describe('the machine and a simple model of it', () => {
   it.each([
     ['all commands', commandLists, 150], ['waiting lines', lineCommandLists, 40], ['quotas', quotaCommandLists, 40]
-  ])('return the same results and have the same state, for %s', (_name, lists, numRuns) => {
-    fc.assert(fc.property(lists, list => {
+  ])('return the same results and have the same state, for %s', async (_name, lists, numRuns) => {
+    await fc.assert(fc.property(lists, list => {
       const [kv, model] = [new MemoryKv(), new KvModel()]
       for (const command of list) {
         const { result, changes } = kv.apply(bytesOf(command))
@@ -45,8 +45,8 @@ describe('the machine and a simple model of it', () => {
     }), { numRuns, seed: 1 })
   })
 
-  it('report the same changes, from which an observer can build all rows', () => {
-    fc.assert(fc.property(commandLists, list => {
+  it('report the same changes, from which an observer can build all rows', async () => {
+    await fc.assert(fc.property(commandLists, list => {
       const kv = new MemoryKv()
       const followed = new Map<string, KvRow>()
       for (const command of list) {
@@ -69,8 +69,8 @@ describe('the machine and a simple model of it', () => {
 class Missing {}
 
 describe('a view that can fail because of missing data', () => {
-  it('changes nothing if it fails, and the repeated command has the same result', () => {
-    fc.assert(fc.property(commandLists, fc.integer(), (list, seed) => {
+  it('changes nothing if it fails, and the repeated command has the same result', async () => {
+    await fc.assert(fc.property(commandLists, fc.integer(), (list, seed) => {
       const next = random(seed)
       let thrown = 0
       const kv = new MemoryKv(new MemoryView(() => {
@@ -98,9 +98,9 @@ describe('a view that can fail because of missing data', () => {
 })
 
 describe('any bytes', () => {
-  it('always get a result, and change nothing if they are refused', () => {
+  it('always get a result, and change nothing if they are refused', async () => {
     const bytes = fc.oneof(fc.uint8Array({ maxLength: 60 }), fc.tuple(fc.integer({ min: 0, max: 24 }), fc.uint8Array({ maxLength: 40 })).map(([tag, rest]) => Uint8Array.of(tag, ...rest)))
-    fc.assert(fc.property(fc.array(fc.oneof(bytes, fc.oneof<Array<fc.Arbitrary<ModelCommand>>>(plainCommands, sessionCommands).map(bytesOf)), { maxLength: 30 }), list => {
+    await fc.assert(fc.property(fc.array(fc.oneof(bytes, fc.oneof<Array<fc.Arbitrary<ModelCommand>>>(plainCommands, sessionCommands).map(bytesOf)), { maxLength: 30 }), list => {
       const kv = new MemoryKv()
       for (const raw of [bytesOf(grant), ...list]) {
         const { answer, changes } = kv.apply(raw)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
 import { MAX_LISTED_VALUE } from '../../src/kv/rules/wait-queue.js'
 import { ticketKey } from './kv-model.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { blockHeader, BlockError, decodeBlock, encodeBlock } from '../../src/raft/block.js'
 import { entry, withNoteIfMarked } from './support.js'
@@ -20,8 +20,8 @@ const entries = fc.record({
 const plain = (list: readonly Entry[]): unknown => list.map(e => ({ ...e, data: [...e.data] }))
 
 describe('a packed block', () => {
-  it('gives back what was packed', () => {
-    fc.assert(fc.property(entries, list => {
+  it('gives back what was packed', async () => {
+    await fc.assert(fc.property(entries, list => {
       const block = encodeBlock(list)
       expect(plain(decodeBlock(block))).toEqual(plain(list))
       expect(blockHeader(block)).toEqual({ firstIndex: list[0].index, count: list.length })
@@ -57,8 +57,8 @@ describe('a packed block', () => {
     expect(() => decodeBlock(Uint8Array.of(...block, 0))).toThrow(BlockError)
   })
 
-  it('never answers garbage with anything but a BlockError or a block that packs to the same entries', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), garbage => {
+  it('never answers garbage with anything but a BlockError or a block that packs to the same entries', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), garbage => {
       let decoded: Entry[]
       try {
         decoded = decodeBlock(garbage)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   changeConfiguration, ConfigurationError, decodeConfiguration, emptyConfiguration, encodeConfiguration, equalConfigurations, isJoint, isMember, isVoter, leaveJoint,
@@ -86,9 +86,9 @@ describe('configurations', () => {
     }
   })
 
-  it('change only so that the old and the new majorities overlap', () => {
+  it('change only so that the old and the new majorities overlap', async () => {
     const some = fc.subarray(ids, { minLength: 1 })
-    fc.assert(fc.property(some, some, fc.array(change, { minLength: 1, maxLength: 4 }), (voters, others, changes) => {
+    await fc.assert(fc.property(some, some, fc.array(change, { minLength: 1, maxLength: 4 }), (voters, others, changes) => {
       const from = makeConfiguration(voters, others.filter(id => !voters.includes(id)))
       let next: Configuration
       try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { jointOutcome, jointValue, majority, majorityValue, voteOutcome } from '../../src/raft/quorum.js'
 
@@ -19,8 +19,8 @@ describe('majorities', () => {
     expect(() => majorityValue([])).toThrow('no voters')
   })
 
-  it('agree with counting', () => {
-    fc.assert(fc.property(fc.array(fc.nat(9), { minLength: 1, maxLength: 7 }), values => {
+  it('agree with counting', async () => {
+    await fc.assert(fc.property(fc.array(fc.nat(9), { minLength: 1, maxLength: 7 }), values => {
       const value = majorityValue(values)
       expect(values.filter(v => v >= value).length).toBeGreaterThanOrEqual(majority(values.length))
       expect(values.filter(v => v > value).length).toBeLessThan(majority(values.length))

@@ -1,14 +1,14 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TermRuns } from '../../src/raft/term-runs.js'
 
 describe('runs of terms', () => {
-  it('agree with a list of every index, whatever is appended, truncated and compacted', () => {
+  it('agree with a list of every index, whatever is appended, truncated and compacted', async () => {
     const step = fc.oneof(
       fc.record({ op: fc.constant('append' as const), n: fc.nat(3) }),
       fc.record({ op: fc.constant('truncate' as const), n: fc.nat(30) }),
       fc.record({ op: fc.constant('compact' as const), n: fc.nat(30) }))
-    fc.assert(fc.property(fc.array(step, { maxLength: 60 }), steps => {
+    await fc.assert(fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const runs = new TermRuns([])
       const list: number[] = []
       let prev = 0

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FairQueue } from '../../src/scheduling/fair-queue.js'
 import { SharedLimit } from '../../src/scheduling/shared-limit.js'
@@ -52,14 +52,14 @@ describe('FairQueue', () => {
     expect(passed).toBeLessThanOrEqual(5 * MIB + 4_096)
   })
 
-  it('keeps the order of each key, the limits of a batch, and its counts', () => {
+  it('keeps the order of each key, the limits of a batch, and its counts', async () => {
     const key = fc.constantFrom('a', 'b', 'c')
     const step = fc.oneof(
       { weight: 4, arbitrary: fc.record({ push: key, bytes: fc.integer({ min: 1, max: 1_000 }) }) },
       fc.record({ take: fc.nat(2_000), items: fc.integer({ min: 1, max: 5 }) }),
       fc.record({ delete: fc.nat(5) }),
       fc.record({ remove: key, over: fc.nat(1_000) }))
-    fc.assert(fc.property(fc.array(step, { size: 'large' }), steps => {
+    await fc.assert(fc.property(fc.array(step, { size: 'large' }), steps => {
       const limit = new SharedLimit(5_000)
       const queue = new FairQueue<string, Item>(limit)
       let model: Item[] = []

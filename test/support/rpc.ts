@@ -81,5 +81,5 @@ export function release (): void {
   process.removeAllListeners('disconnect')
   process.removeAllListeners('message')
   // After the response to the current call, which would otherwise be lost with the channel.
-  setImmediate(() => { if (process.connected) process.disconnect() })
+  setImmediate(() => { if (process.connected) process.disconnect?.() })
 }

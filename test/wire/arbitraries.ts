@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Entry, Message } from '../../src/raft/types.js'
 import type { SnapshotOffer } from '../../src/wire/index.js'
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { damaged, from, fromPeer, message, offer, to, toPeer } from './arbitraries.js'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../src/errors.js'
@@ -23,22 +23,22 @@ function tolerates (decode: (bytes: Uint8Array) => unknown): (bytes: Uint8Array)
 }
 
 describe('Raft messages', () => {
-  it('are the same after encoding and decoding', () => {
-    fc.assert(fc.property(fc.array(message, { maxLength: 8 }), messages => {
+  it('are the same after encoding and decoding', async () => {
+    await fc.assert(fc.property(fc.array(message, { maxLength: 8 }), messages => {
       expect(decodeGroupMessages(encodeGroupMessages(from, to, messages), fromPeer, toPeer)).toEqual({ from, to, messages, unknown: 0 })
     }))
   })
 
-  it('carry a fingerprint, within their estimated size', () => {
-    fc.assert(fc.property(message, fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), fc.integer({ min: 0, max: 2 ** 32 - 1 }), (one, index, value) => {
+  it('carry a fingerprint, within their estimated size', async () => {
+    await fc.assert(fc.property(message, fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), fc.integer({ min: 0, max: 2 ** 32 - 1 }), (one, index, value) => {
       const body = encodeGroupMessages(from, to, [one], undefined, { index, value })
       expect(decodeGroupMessages(body, fromPeer, toPeer).fingerprint).toEqual({ index, value })
       expect(body.length).toBeLessThanOrEqual(64 + messageBytesBound(one))
     }))
   })
 
-  it('are never larger than their estimated size', () => {
-    fc.assert(fc.property(fc.array(message, { minLength: 1, maxLength: 8 }), messages => {
+  it('are never larger than their estimated size', async () => {
+    await fc.assert(fc.property(fc.array(message, { minLength: 1, maxLength: 8 }), messages => {
       const bound = messages.reduce((sum, m) => sum + messageBytesBound(m), 64)
       expect(encodeGroupMessages(from, to, messages).byteLength).toBeLessThanOrEqual(bound)
     }))
@@ -140,8 +140,8 @@ describe('link frames', () => {
     expect(() => decodeCommandFrame(CommandFrame.encode({ sealed: { boxes, refusals: [] } }))).toThrow(/too many/)
   })
 
-  it('a snapshot offer is the same after encoding and decoding', () => {
-    fc.assert(fc.property(offer, o => {
+  it('a snapshot offer is the same after encoding and decoding', async () => {
+    await fc.assert(fc.property(offer, o => {
       const frame = decodeLinkFrame(encodeOffer(o))
       expect(frame.offer === undefined ? undefined : decodeOffer(frame.offer, fromPeer, toPeer)).toEqual(o)
     }))
@@ -174,20 +174,20 @@ describe('invalid bytes', () => {
     hello: { major: 1, minor: 0 }
   }))
 
-  it('garbage is decoded or refused', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), bytes => { link(bytes); group(bytes); command(bytes) }), { numRuns: 700 })
+  it('garbage is decoded or refused', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), bytes => { link(bytes); group(bytes); command(bytes) }), { numRuns: 700 })
   })
 
-  it('damaged messages are decoded or refused', () => {
-    fc.assert(fc.property(damaged(groupBytes), group), { numRuns: 700 })
+  it('damaged messages are decoded or refused', async () => {
+    await fc.assert(fc.property(damaged(groupBytes), group), { numRuns: 700 })
   })
 
-  it('damaged link frames are decoded or refused', () => {
-    fc.assert(fc.property(damaged(linkBytes), link), { numRuns: 700 })
+  it('damaged link frames are decoded or refused', async () => {
+    await fc.assert(fc.property(damaged(linkBytes), link), { numRuns: 700 })
   })
 
-  it('damaged command frames are decoded or refused', () => {
-    fc.assert(fc.property(damaged(fc.oneof(commandBytes, fc.constant(encodeCommandHello()))), command), { numRuns: 700 })
+  it('damaged command frames are decoded or refused', async () => {
+    await fc.assert(fc.property(damaged(fc.oneof(commandBytes, fc.constant(encodeCommandHello()))), command), { numRuns: 700 })
   })
 
   it('nested groups, deep enough for any stack, are refused', () => {

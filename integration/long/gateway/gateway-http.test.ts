@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { serveHttp } from '../../../src/addons/gateway/index.js'
@@ -138,7 +138,7 @@ describe('every key and name of the library', () => {
 
   it('can be read, written and deleted as a key', async () => {
     const examples: Array<[Uint8Array]> = [[Buffer.from('..')], [Buffer.from('a\nb')], [Buffer.alloc(cluster.limits.key, 0xff)]]
-    await fc.assert(fc.asyncProperty(key, async key => {
+    await fc.assert(fc.property(key, async key => {
       for (const path of pathsOf('/v1/kv/{}', key)) {
         await cluster.set(key, 'from the library')
         expect(await (await http.call(path)).text()).toBe('from the library')
@@ -152,7 +152,7 @@ describe('every key and name of the library', () => {
   it('can be used for a queue, a lock, a cron job, configuration and an event log', async () => {
     const examples: Array<[string, string]> = [['.', '..'], ['a\nb/', '\0/\n'], ['ä'.repeat(127), 'ä'.repeat(512)]]
     let run = 0
-    await fc.assert(fc.asyncProperty(name, text, async (name, key) => {
+    await fc.assert(fc.property(name, text, async (name, key) => {
       const value = `value ${++run}`
       for (const [i, path] of pathsOf('/v1/queues/{}', name).entries()) {
         await http.json(path, { method: 'POST', body: value })

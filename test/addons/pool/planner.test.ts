@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { place, plan } from '../../../src/addons/pool/planner.js'
 import type { Move, Plan, PlannedNamespace, PlannedNode } from '../../../src/addons/pool/planner.js'
@@ -117,8 +117,8 @@ describe('plans, carried out one after the other', () => {
     draining: fc.nat(5).map(n => n === 5)
   })
 
-  it('end within the limits, with each namespace repaired and drained that can be', () => {
-    fc.assert(fc.property(pools(anyNode, 1), pool => {
+  it('end within the limits, with each namespace repaired and drained that can be', async () => {
+    await fc.assert(fc.property(pools(anyNode, 1), pool => {
       const peers = (test: (node: PlannedNode) => boolean): string[] => pool.nodes.filter(test).map(({ peer }) => peer)
       const live = peers(({ state }) => state === 'up')
       const takers = peers(({ state, draining }) => state === 'up' && !draining)
@@ -132,8 +132,8 @@ describe('plans, carried out one after the other', () => {
     }), runs)
   })
 
-  it('even out the load with the fewest moves', () => {
-    fc.assert(fc.property(pools(fc.constant({}), 0), pool => {
+  it('even out the load with the fewest moves', async () => {
+    await fc.assert(fc.property(pools(fc.constant({}), 0), pool => {
       const before = loads(pool.nodes, pool.namespaces)
       const width = tolerance(before)
       const movesInto = (low: number): number =>
@@ -144,8 +144,8 @@ describe('plans, carried out one after the other', () => {
     }), runs)
   })
 
-  it('spread each namespace over as many zones as there are, and even out each zone', () => {
-    fc.assert(fc.property(pools(fc.record({ zone }), 0), pool => {
+  it('spread each namespace over as many zones as there are, and even out each zone', async () => {
+    await fc.assert(fc.property(pools(fc.record({ zone }), 0), pool => {
       const { namespaces } = settle(pool)
       const zones = new Set(pool.nodes.map(({ zone }) => zone))
       for (const { nodes } of namespaces) {
@@ -157,8 +157,8 @@ describe('plans, carried out one after the other', () => {
     }), runs)
   })
 
-  it('do not depend on the order of the nodes', () => {
-    fc.assert(fc.property(pools(anyNode, 1), pool => {
+  it('do not depend on the order of the nodes', async () => {
+    await fc.assert(fc.property(pools(anyNode, 1), pool => {
       expect(plan({ ...pool, nodes: pool.nodes.toReversed() })).toEqual(plan(pool))
     }), runs)
   })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { cellName, isDeleted, Overlay, pendingCells } from '../../../src/kv/rows/overlay.js'
 import { MAX_PACKED_VALUE } from '../../../src/kv/rows/packed-row.js'
@@ -20,8 +20,8 @@ const nameOf = (cell: Cell): string => cellName(cell.table, cell.key)
 const shown = (cell: Cell | undefined): unknown => [cell?.key, cell?.row === undefined ? 'deleted' : { ...cell.row, value: hex(cell.row.value) }]
 const rowOf = (version: number): KvRow => ({ key: bytes('k'), value: bytes(`value ${version % 10}`), createRevision: 1, modRevision: version, version, lease: 0 })
 
-it('an overlay returns cells that stay the same when their keys are written again', () => {
-  fc.assert(fc.property(fc.array(cells), rounds => {
+it('an overlay returns cells that stay the same when their keys are written again', async () => {
+  await fc.assert(fc.property(fc.array(cells), rounds => {
     const returned: Array<Cell | undefined> = []
     for (const round of rounds) {
       const overlay = new Overlay()
@@ -65,8 +65,8 @@ it('a deleted key does not keep the buffer that it was read from', () => {
   expect(overlay.get('k')?.key.buffer.byteLength).toBe(1)
 })
 
-it('deleted cells do not count for the limit of pending cells', () => {
-  fc.assert(fc.property(fc.tuple(cells, cells), fc.integer({ min: 1, max: 5 }), fc.boolean(), (written, limit, reverse) => {
+it('deleted cells do not count for the limit of pending cells', async () => {
+  await fc.assert(fc.property(fc.tuple(cells, cells), fc.integer({ min: 1, max: 5 }), fc.boolean(), (written, limit, reverse) => {
     const layers = written.map(cells => {
       const layer = new Overlay()
       for (const cell of cells) layer.set(nameOf(cell), cell)
@@ -79,11 +79,11 @@ it('deleted cells do not count for the limit of pending cells', () => {
   }))
 })
 
-it('pending cells are in order, whether few or many are added and forgotten between two reads', () => {
+it('pending cells are in order, whether few or many are added and forgotten between two reads', async () => {
   const name = fc.nat(2_000).map(String)
   const added = fc.oneof(fc.array(name), fc.array(name, { minLength: 300 }))
   const step = fc.record({ added, forgotten: added, from: name, to: name, reverse: fc.boolean() })
-  fc.assert(fc.property(fc.array(step), steps => {
+  await fc.assert(fc.property(fc.array(step), steps => {
     const [overlay, model] = [new Overlay(), new Set<string>()]
     for (const { added, forgotten, from, to, reverse } of steps) {
       for (const name of added) {

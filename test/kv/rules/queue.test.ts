@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeCounters, decodeItem, encodeCounters, MAX_QUEUE_ITEMS, queueKeys, sequenceOf, takenItem } from '../../../src/kv/rules/queue-rows.js'
 import { prefixEnd } from '../../../src/base/bytes.js'
@@ -341,11 +341,11 @@ describe('queues', () => {
     for (const key of others) expect(takenItem(key)).toBeUndefined()
   })
 
-  it('never throw, even if a program has changed their rows by hand', () => {
+  it('never throw, even if a program has changed their rows by hand', async () => {
     const hand = fc.oneof(fc.constantFrom(keys.counters, keys.settings, keys.items('ready'), keys.id(bytes('x'))),
       fc.tuple(fc.constantFrom<ItemTable>('ready', 'taken', 'dead'), fc.nat(4)).map(([table, sequence]) => keys.item(table, sequence)), fc.nat(4).map(keys.order))
     const edit = fc.record({ key: hand, value: fc.uint8Array({ maxLength: 60 }), command: fc.nat(6) })
-    fc.assert(fc.property(fc.array(edit, { maxLength: 12 }), edits => {
+    await fc.assert(fc.property(fc.array(edit, { maxLength: 12 }), edits => {
       const q = new Driver()
       q.push('a', 'x')
       q.push('b')
@@ -387,8 +387,8 @@ describe('queues', () => {
     expect(driver.counters().firstId).toBeLessThan(10)
   })
 
-  it('behave like a simple model, and their counters match their rows', () => {
-    fc.assert(fc.property(fc.array(step, { maxLength: 80 }), steps => {
+  it('behave like a simple model, and their counters match their rows', async () => {
+    await fc.assert(fc.property(fc.array(step, { maxLength: 80 }), steps => {
       const q = new Driver()
       const model = new QueueModel()
       const leases: number[] = [999_999, 1]
@@ -408,8 +408,8 @@ describe('queues', () => {
     }), { numRuns: 100 })
   })
 
-  it('have the same result if a command is repeated after a missing row was loaded', () => {
-    fc.assert(fc.property(fc.array(step, { maxLength: 40 }), fc.array(fc.nat(9), { maxLength: 200 }), (steps, misses) => {
+  it('have the same result if a command is repeated after a missing row was loaded', async () => {
+    await fc.assert(fc.property(fc.array(step, { maxLength: 40 }), fc.array(fc.nat(9), { maxLength: 200 }), (steps, misses) => {
       const plain = new Driver()
       const left = [...misses]
       const missing = new Error('not in memory')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { acceptedMoves, isUneven, planMoves } from '../../../src/member/leader/spread-plan.js'
 
@@ -67,8 +67,8 @@ class World {
 }
 
 describe('all nodes together', () => {
-  it.each([3, 5, 8])('distribute the leaders of groups with three of %i nodes, and each move makes the distribution more even', nodes => {
-    fc.assert(fc.property(placement(nodes, 0), fc.shuffledSubarray(Array.from({ length: nodes }, (_, i) => i), { minLength: nodes }), (placement, order) => {
+  it.each([3, 5, 8])('distribute the leaders of groups with three of %i nodes, and each move makes the distribution more even', async nodes => {
+    await fc.assert(fc.property(placement(nodes, 0), fc.shuffledSubarray(Array.from({ length: nodes }, (_, i) => i), { minLength: nodes }), (placement, order) => {
       const world = new World(placement)
       world.settle(order)
       const { loads } = world
@@ -88,8 +88,8 @@ describe('all nodes together', () => {
     expect(world.loads).toEqual([2, 1, 1, 0])
   })
 
-  it('nearly always end with a difference of at most one, if there are many groups', () => {
-    const differences = fc.sample(placement(5, 60), { numRuns: 300, seed: 1, unbiased: true }).map(placement => {
+  it('nearly always end with a difference of at most one, if there are many groups', async () => {
+    const differences = (await fc.sample(placement(5, 60), { numRuns: 300, seed: 1 })).map(placement => {
       const world = new World(placement)
       world.settle([0, 1, 2, 3, 4])
       return Math.max(...world.loads) - Math.min(...world.loads)

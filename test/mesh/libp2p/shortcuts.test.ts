@@ -3,7 +3,7 @@ import { Socket } from 'node:net'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddrConnectionPair } from '@libp2p/utils'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FramedStream } from '../../../src/wire/stream/framed-stream.js'
 import { addNoiseShortcuts } from '../../../src/mesh/libp2p/noise-shortcuts.js'
@@ -144,7 +144,7 @@ describe('tuned noise and yamux', () => {
     const frame = fc.integer({ min: 1, max: 3_000 }).map(size => new Uint8Array(size).fill(size))
     const turn = fc.array(frame, { minLength: 1, maxLength: 5 })
     const cuts = fc.array(fc.integer({ min: 1, max: 5_000 }), { minLength: 1, maxLength: 4 })
-    await fc.assert(fc.asyncProperty(fc.array(turn, { minLength: 1, maxLength: 4 }), cuts, async (turns, cuts) => {
+    await fc.assert(fc.property(fc.array(turn, { minLength: 1, maxLength: 4 }), cuts, async (turns, cuts) => {
       sizes = cuts
       received.length = 0
       const sent = turns.flat()
@@ -195,7 +195,7 @@ describe('tuned noise and yamux', () => {
     const sender = await openStream(a, b, frame => { received.push(frame); arrived() })
     const sizes = fc.array(fc.constantFrom(1, 500, 9_000, 30_000, 70_000, 300_000), { minLength: 1, maxLength: 8 })
     const cut = fc.record({ size: fc.constantFrom(1, 600, 9_000, 20_000, 65_536), skipsShortcut: fc.boolean() })
-    await fc.assert(fc.asyncProperty(sizes, fc.array(cut, { maxLength: 3 }), async (sizes, someCuts) => {
+    await fc.assert(fc.property(sizes, fc.array(cut, { maxLength: 3 }), async (sizes, someCuts) => {
       cuts = [...someCuts, { size: 40_000, skipsShortcut: false }]
       received.length = 0
       const contents = sizes.map(size => randomBytes(size))

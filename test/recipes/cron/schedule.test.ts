@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../../src/errors.js'
 import { checkCron, lastTicks, ticksOf } from '../../../src/recipes/cron/schedule.js'
@@ -88,10 +88,11 @@ describe('cron expressions', () => {
     expect(take(cron('0 * * * *', 'America/New_York'), '2025-11-02T04:30:00Z', 3)).toEqual(['2025-11-02T05:00:00Z', '2025-11-02T06:00:00Z', '2025-11-02T07:00:00Z'])
   })
 
-  it('give the same increasing times from any start, and match the local clock', () => {
+  it('give the same increasing times from any start, and match the local clock', async () => {
     const minutes = ['*', '0', '30', '*/15', '5', '*/20', '10,40']
     const hours = ['*', '0', '1', '2', '3', '*/2', '1-3', '23', '0,2']
-    fc.assert(fc.property(fc.constantFrom(...minutes), fc.constantFrom(...hours), fc.constantFrom(...CHANGES), fc.integer({ min: -30 * H, max: 30 * H }), (minute, hour, [timeZone, at], offset) => {
+    await fc.assert(fc.property(fc.constantFrom(...minutes), fc.constantFrom(...hours), fc.constantFrom(...CHANGES), fc.integer({ min: -30 * H, max: 30 * H }),
+      (minute, hour, [timeZone, at], offset) => {
       const ticks = cron(`${minute} ${hour} * * *`, timeZone)
       const change = Date.parse(at)
       const all: number[] = []
@@ -153,9 +154,9 @@ describe('the last ticks', () => {
     { cron: '*/13 * * * *', timeZone: 'Europe/Berlin' }
   ]
 
-  it('are the same as when all ticks are counted', () => {
+  it('are the same as when all ticks are counted', async () => {
     const [afters, lengths] = [fc.integer({ min: 0, max: 4_000_000 }), fc.integer({ min: 0, max: 2_000_000 })]
-    fc.assert(fc.property(fc.constantFrom(...schedules), afters, lengths, fc.integer({ min: 1, max: 12 }), (schedule, after, length, most) => {
+    await fc.assert(fc.property(fc.constantFrom(...schedules), afters, lengths, fc.integer({ min: 1, max: 12 }), (schedule, after, length, most) => {
       const ticks = ticksOf(schedule)
       const all: number[] = []
       for (let tick = ticks.next(after); tick !== undefined && tick <= after + length; tick = ticks.next(tick)) all.push(tick)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { noMerge } from '../../../src/recovery/lineage/facts.js'
 import { mustWait } from '../../../src/recovery/lineage/waiting.js'
@@ -35,14 +35,14 @@ describe('of two groups', () => {
     expect(mustWait(group('b', {}), group('a', {}))).toBe(true)
   })
 
-  it('exactly one waits, whatever they have committed', () => {
+  it('exactly one waits, whatever they have committed', async () => {
     const traits = (other: string): fc.Arbitrary<Traits> => fc.record({
       size: fc.integer({ min: 1, max: 5 }), provisional: fc.boolean(), founded: fc.constantFrom(undefined, 0, 1, 2),
       willingness: fc.constantFrom('never', 'provisional', 'always'), rules: fc.constantFrom('', 'x'), restoredAt: fc.constantFrom(undefined, 1),
       ancestors: fc.subarray([other, 'c']), conflicts: fc.subarray([other]), outlived: fc.subarray([other]),
       waitsFor: fc.constantFrom(undefined, ...[waitsFor(other), waitsFor(other, true), waitsFor('c')].map(wait => wait.waitsFor))
     })
-    fc.assert(fc.property(traits('b'), traits('a'), (one, other) => {
+    await fc.assert(fc.property(traits('b'), traits('a'), (one, other) => {
       const [a, b] = [group('a', one), group('b', other)]
       expect(mustWait(a, b)).toBe(!mustWait(b, a))
     }), { numRuns: 2_000 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fromString as bytes } from 'uint8arrays/from-string'
 import { describe, expect, it } from 'vitest'
 import {
@@ -232,7 +232,7 @@ describe('an expired session', () => {
 
 it('runs each write once, despite lost requests and responses', async () => {
   const fate = fc.constantFrom<Fate>('done', 'answer lost', 'request lost', new BusyError('busy'), new UnknownOutcomeError('?'))
-  await fc.assert(fc.asyncProperty(fc.array(fate, { maxLength: 40 }), fc.integer({ min: 1, max: 12 }), async (fates, count) => {
+  await fc.assert(fc.property(fc.array(fate, { maxLength: 40 }), fc.integer({ min: 1, max: 12 }), async (fates, count) => {
     const group = new Group()
     group.fates = fates
     const keys = Array.from({ length: count }, (_, i) => `k${i}`)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it } from 'vitest'
 import { varintSize } from '../../../src/base/varint.js'
@@ -37,9 +37,9 @@ describe('parts of a frame that were marked as freeable', () => {
 })
 
 describe('frames', () => {
-  it('are decoded from pieces of any size', () => {
+  it('are decoded from pieces of any size', async () => {
     const frame = fc.oneof(fc.uint8Array({ minLength: 1, maxLength: 20 }), fc.uint8Array({ minLength: 120, maxLength: 140 }), fc.nat(70_000).map(n => new Uint8Array(n + 1).fill(n)))
-    fc.assert(fc.property(fc.array(frame, { maxLength: 6 }), fc.array(fc.integer({ min: 1, max: 40_000 }), { minLength: 1, maxLength: 5 }), (frames, cuts) => {
+    await fc.assert(fc.property(fc.array(frame, { maxLength: 6 }), fc.array(fc.integer({ min: 1, max: 40_000 }), { minLength: 1, maxLength: 5 }), (frames, cuts) => {
       const got = read(packFrames(frames).subarray(), cuts)
       expect(got.length).toBe(frames.length)
       // Not toEqual, which takes seconds for arrays of this size.
@@ -73,8 +73,8 @@ describe('frames', () => {
     }
   })
 
-  it('are limited in size, even if the input is garbage', () => {
-    fc.assert(fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 20 }), chunks => {
+  it('are limited in size, even if the input is garbage', async () => {
+    await fc.assert(fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 20 }), chunks => {
       const decoder = new FrameDecoder(200)
       try {
         for (const c of chunks) for (const f of decoder.decode(c)) expect(f.byteLength).toBeLessThanOrEqual(200)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../../src/errors.js'
 import { COMMAND_LISTS } from '../../../src/wire/command/commands.js'
@@ -29,8 +29,8 @@ const passes = (bytes: Uint8Array, most: number): boolean => {
 }
 
 describe('the lists of a command frame', () => {
-  it('are counted, including nested ones', () => {
-    fc.assert(fc.property(commandFrame, frame => {
+  it('are counted, including nested ones', async () => {
+    await fc.assert(fc.property(commandFrame, frame => {
       const { elements, messages } = held({ requests: frame.requests, responses: frame.responses })
       const bytes = encodeFrame(CommandFrame, frame)
       if (elements > 0) expect(passes(bytes, elements - 1)).toBe(false)
@@ -38,8 +38,8 @@ describe('the lists of a command frame', () => {
     }), { numRuns: 300 })
   })
 
-  it('can be counted in any bytes without another error', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), bytes => {
+  it('can be counted in any bytes without another error', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), bytes => {
       try {
         checkLists(bytes, COMMAND_LISTS, 3)
       } catch (error) {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../../src/errors.js'
 import { encodeFields, KeyRing } from '../../../src/crypto/index.js'
@@ -105,9 +105,9 @@ describe('a box', () => {
     expect(open(bob, next)).toBe('two')
   })
 
-  it('is refused if it has random bytes', () => {
+  it('is refused if it has random bytes', async () => {
     const { bob } = pair()
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), fc.maxSafeNat(), (sealed, sequence) => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), fc.maxSafeNat(), (sealed, sequence) => {
       expect(() => bob.open('/raft/cron', key, { keyId: key.idBytes, sequence, sealed }, cluster)).toThrow(MalformedFrameError)
     }))
   })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { from, message, offer, to } from '../arbitraries.js'
 import { writer } from 'protons-runtime'
 import { describe, expect, it } from 'vitest'
@@ -49,8 +49,8 @@ function byLibrary<T> (type: Writable<T>, message: T): Uint8Array {
 }
 
 describe('decoding a frame', () => {
-  it('returns what was encoded', () => {
-    fc.assert(fc.property(frame, f => {
+  it('returns what was encoded', async () => {
+    await fc.assert(fc.property(frame, f => {
       const decoded = CommandFrame.decode(byLibrary(CommandFrame, f))
       expect(decoded).toMatchObject(withoutUndefined(f) as object)
     }), { numRuns: 20 })
@@ -82,15 +82,15 @@ function withoutUndefined (value: unknown): unknown {
 }
 
 describe('encodeFrame', () => {
-  it('writes the same bytes as the library', () => {
-    fc.assert(fc.property(frame, f => {
+  it('writes the same bytes as the library', async () => {
+    await fc.assert(fc.property(frame, f => {
       const ours = encodeFrame(CommandFrame, f)
       expect(Buffer.compare(ours, byLibrary(CommandFrame, f))).toBe(0)
     }))
   })
 
-  it('writes the same bytes as the library for link frames', () => {
-    fc.assert(fc.property(fc.array(message, { maxLength: 5 }), offer, (messages, o) => {
+  it('writes the same bytes as the library for link frames', async () => {
+    await fc.assert(fc.property(fc.array(message, { maxLength: 5 }), offer, (messages, o) => {
       const body = encodeGroupMessages(from, to, messages)
       expect(Buffer.compare(body, byLibrary(GroupMessages, GroupMessages.decode(body)))).toBe(0)
       for (const bytes of [encodeOffer(o), encodeBatches([{ clusterId: o.clusterId, body }, { clusterId: o.clusterId, body: new Uint8Array(0) }])]) {
