@@ -89,7 +89,7 @@ describe('all nodes together', () => {
   })
 
   it('nearly always end with a difference of at most one, if there are many groups', async () => {
-    const differences = (await fc.sample(placement(5, 60), { numRuns: 300, seed: 1 })).map(placement => {
+    const differences = (await fc.sample<Placement>(placement(5, 60), { numRuns: 300, seed: 1, plugins: [fc.unbiased()] })).map(placement => {
       const world = new World(placement)
       world.settle([0, 1, 2, 3, 4])
       return Math.max(...world.loads) - Math.min(...world.loads)
