@@ -91,8 +91,8 @@ describe('cron expressions', () => {
   it('give the same increasing times from any start, and match the local clock', async () => {
     const minutes = ['*', '0', '30', '*/15', '5', '*/20', '10,40']
     const hours = ['*', '0', '1', '2', '3', '*/2', '1-3', '23', '0,2']
-    await fc.assert(fc.property(fc.constantFrom(...minutes), fc.constantFrom(...hours), fc.constantFrom(...CHANGES), fc.integer({ min: -30 * H, max: 30 * H }),
-      (minute, hour, [timeZone, at], offset) => {
+    const offsets = fc.integer({ min: -30 * H, max: 30 * H })
+    await fc.assert(fc.property(fc.constantFrom(...minutes), fc.constantFrom(...hours), fc.constantFrom(...CHANGES), offsets, (minute, hour, [timeZone, at], offset) => {
       const ticks = cron(`${minute} ${hour} * * *`, timeZone)
       const change = Date.parse(at)
       const all: number[] = []
