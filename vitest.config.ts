@@ -9,8 +9,7 @@ if (missing !== undefined) throw new Error(`${missing} does not exist: correct i
 
 /** Keeps the transformed sources on disk. Transforming them takes each run of Vitest 10 to 20 s. */
 const fsModuleCache = true
-/** Tests import modules past the entry points, which load the polyfill. */
-const SETUP = ['src/base/polyfill.ts', 'test/support/capture-warnings.ts']
+const SETUP = ['test/support/capture-warnings.ts']
 
 const long = {
   alias, fsModuleCache, globalSetup: 'integration/support/bundle.ts', setupFiles: SETUP, maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000

@@ -13,7 +13,7 @@ rmSync(CHUNKS, { recursive: true, force: true })
 const { output } = await build({
   input: { 'cli/main': 'src/cli/main.ts', 'spawn/member-process': 'src/spawn/member-process.ts' },
   platform: 'node',
-  transform: { target: 'node20' },
+  transform: { target: 'node26' },
   // classic-level loads a binary from its own folder.
   external: ['classic-level'],
   // Drops the sources of which nothing is used. Only the polyfill is imported for its effect. Dependencies keep their effects, unless their

@@ -21,8 +21,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           # The version on which a release is proved.
-          node-version: '24'
-          # npm 12 needs 24.15 or later.
+          node-version: '26'
           check-latest: true
           cache: npm
       - name: Install the tools that the runner lacks

@@ -1,6 +1,5 @@
 /**
  * Replicates the SQLite database of stock.ts on three nodes. A client writes and queries, while the nodes are updated to a second version.
- * It needs Node 22.16 or later.
  *
  *     npm run example -- sqlite
  */
@@ -8,13 +7,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNode } from 'raftmesh'
+import { Stock, StrictStock } from './stock.js'
 import type { Cluster, RaftNode } from 'raftmesh'
-
-if (!('backup' in (process.getBuiltinModule('node:sqlite') ?? {}))) {
-  console.error(`This example needs the module node:sqlite of Node 22.16 or later. This is Node ${process.versions.node}.`)
-  process.exit(1)
-}
-const { Stock, StrictStock } = await import('./stock.js')
 
 const NAMESPACE = '/raft/stock'
 const directory = await mkdtemp(join(tmpdir(), 'raftmesh-sqlite-'))

@@ -138,9 +138,10 @@ describe('RaftmeshStore with Keyv 6', () => {
 
   it('lets the group delete expired values that nobody reads', async () => {
     const keyv = open('expiring')
-    for (const [key, ttl] of Object.entries({ short: 20.5, long: 3_600_000, zero: 0 })) await keyv.set(key, 1, ttl)
+    // Unlike Keyv 5, it takes a ttl of 0 for a value that has expired.
+    for (const [key, ttl] of Object.entries({ short: 20.5, long: 3_600_000, never: Infinity, zero: 0 })) await keyv.set(key, 1, ttl)
     await expect.poll(async () => await client.keys({ prefix: 'six//expiring' }), { timeout: 30_000 })
-      .toEqual(['six//expiring::long', 'six//expiring::zero'])
+      .toEqual(['six//expiring::long', 'six//expiring::never'])
   })
 
   it('lets every call fail, or reports its error to a listener', async () => {

@@ -60,10 +60,10 @@ describe.skipIf(process.platform === 'win32')('spawnNode', () => {
   })
 
   it("names the flag that Node's permission model needs, and works with it", async () => {
-    const flags = [process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission', '--allow-fs-read=*']
+    const flags = ['--permission', '--allow-fs-read=*']
     expect(await linesOf(undefined, ...flags)).toEqual(['depth 0', expect.stringMatching(/^UnavailableError: .*--allow-child-process/)])
-    // Later versions of Node pass their restrictions on to the child.
-    const ofChild = ['--allow-addons', '--allow-net'].filter(flag => process.allowedNodeEnvironmentFlags.has(flag))
+    // Node passes its restrictions on to the child.
+    const ofChild = ['--allow-addons', '--allow-net']
     expect(await linesOf(undefined, ...flags, ...ofChild, '--allow-child-process')).toEqual(['depth 0', 'stopped'])
   })
 })

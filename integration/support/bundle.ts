@@ -37,7 +37,7 @@ export async function setup (): Promise<void> {
     ssr: { noExternal: true, external: ['classic-level', 'bullmq', 'etcd3'] },
     build: {
       ssr: true,
-      target: 'node20',
+      target: 'node26',
       outDir: output,
       emptyOutDir: true,
       rolldownOptions: { input: Object.fromEntries(programs.map(program => [program, join(root, `${program}.ts`)])), output: { entryFileNames: '[name].js' } }

@@ -1,8 +1,17 @@
 export function concat (...parts: Uint8Array[]): Uint8Array { return concatAll(parts) }
 
 /** Like {@link concat}, for a list of any length. Spreading a long list into arguments overflows the stack. */
-export function concatAll (parts: readonly Uint8Array[]): Uint8Array {
-  const out = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
+export function concatAll (parts: readonly Uint8Array[]): Uint8Array { return fillWith(parts, new Uint8Array(lengthOf(parts))) }
+
+/**
+ * Joins arrays in memory from {@link allocateShared}, so a large result has a buffer of its own and can be freed. `Buffer.concat` takes up
+ * to 32 KiB from Node's pool.
+ */
+export function concatShared (parts: readonly Uint8Array[]): Uint8Array { return fillWith(parts, allocateShared(lengthOf(parts))) }
+
+const lengthOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, part) => sum + part.length, 0)
+
+function fillWith (parts: readonly Uint8Array[], out: Uint8Array): Uint8Array {
   let offset = 0
   for (const part of parts) {
     out.set(part, offset)

@@ -63,8 +63,8 @@ function isSingleExecutable (): boolean {
   const { Bun, Deno } = globalThis as OtherRuntimes
   if (Bun !== undefined) return /^(\/\$bunfs|B:[\\/]~BUN)[\\/]/.test(Bun.main)
   if (Deno !== undefined) return Deno.build.standalone === true
-  // An import of `node:sea` could fail in bundlers and other runtimes. Node 22 has `getBuiltinModule` only from 22.3 on.
-  return 'pkg' in process || process.getBuiltinModule?.('node:sea')?.isSea() === true
+  // An import of `node:sea` could fail in bundlers and other runtimes.
+  return 'pkg' in process || process.getBuiltinModule('node:sea').isSea()
 }
 
 function programPath (): string {

@@ -1,5 +1,4 @@
 /** Runs the commands that install raftmesh, as the pages give them, with each version of npm. */
-import { spawnSync } from 'node:child_process'
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
@@ -12,10 +11,6 @@ import { readPage } from './shop-project.js'
 
 const INSTALL_MS = 15 * 60_000
 const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { version: string }
-
-const [nodeMajor, nodeMinor] = process.versions.node.split('.').map(Number)
-const canRunNpm12 = nodeMajor >= 26 || (nodeMajor === 24 && nodeMinor >= 15)
-const hasConda = ['micromamba', 'mamba', 'conda'].some(tool => spawnSync(tool, ['--version']).status === 0)
 
 /** Returns the lines of the first block of shell commands in a text, without their comments. */
 function firstCommands (text: string): string[] {
@@ -40,83 +35,78 @@ it('has the same commands for a tarball on each page', async () => {
   expect(firstCommands(quickStart)).toContain(`npm init -y && ${installTarball}`)
 })
 
-for (const major of [10, 11, 12]) {
-  const needsNode = major === 12 && !canRunNpm12
+describe.each([10, 11, 12])('npm %i', major => {
+  let directory: string
+  let clone: string
+  let variables: NodeJS.ProcessEnv
 
-  describe.skipIf(needsNode && !hasConda)(`npm ${major}`, () => {
-    let directory: string
-    let clone: string
-    let variables: NodeJS.ProcessEnv
+  /** Runs a line of a page, and resolves with all that it prints. */
+  async function shell (cwd: string, line: string): Promise<string> {
+    return await runWithOptions({ cwd, variables }, 'sh', '-c', `exec 2>&1; ${line.replaceAll('/path/to/raftmesh', clone)}`)
+      .catch((error: Error & { stdout: string }) => { throw new Error(error.message + error.stdout) })
+  }
 
-    /** Runs a line of a page, and resolves with all that it prints. */
-    async function shell (cwd: string, line: string): Promise<string> {
-      return await runWithOptions({ cwd, variables }, 'sh', '-c', `exec 2>&1; ${line.replaceAll('/path/to/raftmesh', clone)}`)
-        .catch((error: Error & { stdout: string }) => { throw new Error(error.message + error.stdout) })
+  async function makeProject (name: string): Promise<string> {
+    const project = join(directory, name)
+    await mkdir(project)
+    await shell(project, 'npm init -y')
+    return project
+  }
+
+  async function checkInstalled (project: string): Promise<void> {
+    // `--no` keeps npx from fetching a package of that name if the install has no command.
+    expect(await runWithOptions({ cwd: project, variables }, 'npx', '--no', '--', 'raftmesh', '--version')).toBe(`${version}\n`)
+    await checkReadme(project)
+    await checkQuickStart(project)
+  }
+
+  beforeAll(async () => {
+    directory = await mkdtemp(join(tmpdir(), `raftmesh-npm-${major}-`))
+    clone = join(directory, 'raftmesh')
+    await commitWorkingTree(clone)
+    const tools = join(directory, 'tools')
+    await mkdir(tools)
+    await runInProject(tools, 'npm', 'install', '--prefix', tools, '--no-audit', '--no-fund', `npm@${major}`)
+    variables = {
+      // `npm run` passes on its own settings and paths. The files with the machine's settings stay, because they name the registry.
+      ...Object.fromEntries(Object.keys(process.env).filter(name => /^npm_(?!config_(registry|userconfig|cache)$)/.test(name)).map(name => [name, undefined])),
+      npm_config_globalconfig: (await runInProject(root, 'npm', 'config', 'get', 'globalconfig')).trim(),
+      PATH: [join(tools, 'node_modules/.bin'), process.env.PATH].join(delimiter)
     }
+    expect(await runWithOptions({ cwd: clone, variables }, 'npm', '--version')).toMatch(new RegExp(`^${major}\\.`))
+  }, INSTALL_MS)
+  afterEach(killPrograms)
+  afterAll(async () => { await rm(directory, { recursive: true, force: true }) }, INSTALL_MS)
 
-    async function makeProject (name: string): Promise<string> {
-      const project = join(directory, name)
-      await mkdir(project)
-      await shell(project, 'npm init -y')
-      return project
-    }
+  it('installs a tarball as the README says', async () => {
+    expect(await shell(clone, pack), 'allowScripts names each install script').not.toMatch(/npm warn (install|allow)-scripts/)
+    expect(await runInProject(clone, 'git', 'status', '--porcelain')).toBe('')
+    const project = await makeProject('from-tarball')
+    await shell(project, installTarball)
+    await checkInstalled(project)
+  }, INSTALL_MS)
 
-    async function checkInstalled (project: string): Promise<void> {
-      // `--no` keeps npx from fetching a package of that name if the install has no command.
-      expect(await runWithOptions({ cwd: project, variables }, 'npx', '--no', '--', 'raftmesh', '--version')).toBe(`${version}\n`)
-      await checkReadme(project)
-      await checkQuickStart(project)
-    }
+  it('installs from a git URL as the guide says', async () => {
+    const project = await makeProject('from-git')
+    const commands = gitCommands(major)
+    if (major === 12) await expect(shell(project, commands[commands.length - 1])).rejects.toThrow('EALLOWGIT')
+    for (const line of commands) await shell(project, line)
+    if (major === 12) await shell(project, 'npm ci')
+    await checkInstalled(project)
+  }, INSTALL_MS)
 
-    beforeAll(async () => {
-      directory = await mkdtemp(join(tmpdir(), `raftmesh-npm-${major}-`))
-      clone = join(directory, 'raftmesh')
-      await commitWorkingTree(clone)
-      const tools = join(directory, 'tools')
-      await mkdir(tools)
-      await runInProject(tools, 'npm', 'install', '--prefix', tools, '--no-audit', '--no-fund', `npm@${major}`)
-      if (needsNode) await runInProject(root, '.ci/get-node', '24', tools)
-      variables = {
-        // `npm run` passes on its own settings and paths. The files with the machine's settings stay, because they name the registry.
-        ...Object.fromEntries(Object.keys(process.env).filter(name => /^npm_(?!config_(registry|userconfig|cache)$)/.test(name)).map(name => [name, undefined])),
-        npm_config_globalconfig: (await runInProject(root, 'npm', 'config', 'get', 'globalconfig')).trim(),
-        PATH: [join(tools, 'node_modules/.bin'), join(tools, 'bin'), process.env.PATH].join(delimiter)
-      }
-      expect(await runWithOptions({ cwd: clone, variables }, 'npm', '--version')).toMatch(new RegExp(`^${major}\\.`))
+  // The first test has run `npm ci` with the others, and only npm 12 blocks install scripts.
+  if (major === 12) {
+    it('runs the demo as the README says', async () => {
+      expect(await shell(clone, demo)).toContain('All checks passed')
     }, INSTALL_MS)
-    afterEach(killPrograms)
-    afterAll(async () => { await rm(directory, { recursive: true, force: true }) }, INSTALL_MS)
 
-    it('installs a tarball as the README says', async () => {
-      expect(await shell(clone, pack), 'allowScripts names each install script').not.toMatch(/npm warn (install|allow)-scripts/)
-      expect(await runInProject(clone, 'git', 'status', '--porcelain')).toBe('')
-      const project = await makeProject('from-tarball')
-      await shell(project, installTarball)
-      await checkInstalled(project)
+    // All of `npm test` would repeat the other parts of the release's proof.
+    it('runs the tools of npm test, and a test that calls npm', async () => {
+      expect(tests).toBe('npm ci && npm test')
+      await shell(clone, 'npm ci && npm run build && npm run lint -- scripts')
+      expect(await shell(clone, 'npm run test:sim --ignore-scripts -- --suite core --seed 1')).toContain('core')
+      expect(await shell(clone, 'npx --no -- vitest run test/wire/generator.test.ts')).toMatch(/1 passed/)
     }, INSTALL_MS)
-
-    it('installs from a git URL as the guide says', async () => {
-      const project = await makeProject('from-git')
-      const commands = gitCommands(major)
-      if (major === 12) await expect(shell(project, commands[commands.length - 1])).rejects.toThrow('EALLOWGIT')
-      for (const line of commands) await shell(project, line)
-      if (major === 12) await shell(project, 'npm ci')
-      await checkInstalled(project)
-    }, INSTALL_MS)
-
-    // The first test has run `npm ci` with the others, and only npm 12 blocks install scripts.
-    if (major === 12) {
-      it('runs the demo as the README says', async () => {
-        expect(await shell(clone, demo)).toContain('All checks passed')
-      }, INSTALL_MS)
-
-      // All of `npm test` would repeat the other parts of the release's proof.
-      it('runs the tools of npm test, and a test that calls npm', async () => {
-        expect(tests).toBe('npm ci && npm test')
-        await shell(clone, 'npm ci && npm run build && npm run lint -- scripts')
-        expect(await shell(clone, 'npm run test:sim --ignore-scripts -- --suite core --seed 1')).toContain('core')
-        expect(await shell(clone, 'npx --no -- vitest run test/wire/generator.test.ts')).toMatch(/1 passed/)
-      }, INSTALL_MS)
-    }
-  })
-}
+  }
+})

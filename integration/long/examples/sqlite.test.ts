@@ -4,13 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { Stock, StrictStock } from '../../../examples/sqlite/stock.js'
 import { checkMachine, testMesh } from '../../../src/testing/index.js'
 import { programPath } from '../../../test/support/program.js'
 import { runExample } from '../../../test/support/run-example.js'
 
-const hasSqlite = 'backup' in (process.getBuiltinModule('node:sqlite') ?? {})
-
-describe.skipIf(!hasSqlite)('the example on SQLite', () => {
+describe('the example on SQLite', () => {
   it('keeps its old rule during an update, and uses the new one after the version is raised', async () => {
     expect(await runExample('sqlite')).toContain([
       'node 2 is updated', 'tea -1: -2', 'the group has version 1', 'tea -1: refused: not enough tea', 'tea 10: 8', 'tea in stock: 8'
@@ -18,7 +17,6 @@ describe.skipIf(!hasSqlite)('the example on SQLite', () => {
   })
 
   it('passes checkMachine in both versions', async () => {
-    const { Stock, StrictStock } = await import('../../../examples/sqlite/stock.js')
     const commands = ['tea 1', 'rice 5', 'tea -2', 'nonsense']
     await checkMachine(directory => new Stock(directory), { commands })
     await checkMachine(directory => new StrictStock(directory), { commands: [...commands, { data: 'tea -1', version: 1 }, 'rice -1'] })
@@ -28,7 +26,6 @@ describe.skipIf(!hasSqlite)('the example on SQLite', () => {
     'apply, before the commit', 'apply, after the commit', 'snapshot, after a piece',
     'restore, after a piece', 'restore, before the commit', 'restore, after the commit'
   ])('has each command once after a kill in %s', async point => {
-    const { Stock } = await import('../../../examples/sqlite/stock.js')
     const directory = await mkdtemp(join(tmpdir(), 'raftmesh-sqlite-'))
     onTestFinished(async () => { await rm(directory, { recursive: true }) })
     const snapshots = point.startsWith('restore') ? { interval: 10, threshold: 1, trailing: 0 } : undefined

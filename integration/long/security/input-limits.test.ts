@@ -147,7 +147,7 @@ describe('import', () => {
 
   it('takes a file that is larger than its memory', async () => {
     const line = `{"key":"same","value":"${'x'.repeat(MIB / 4)}"}\n`
-    // The small cap does not fit a long run: Node 24 lets up to 192 MiB of garbage gather in the young generation.
+    // The small cap does not fit a long run: Node lets up to 192 MiB of garbage gather in the young generation.
     const count = 4 * LARGE
     const path = await file(repeated('', line, count * line.length))
     expect(await run(LARGE, ['import', NS, path])).toMatch(new RegExp(`^0 imported ${count} keys`))

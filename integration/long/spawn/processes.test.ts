@@ -145,7 +145,7 @@ it('runs in the workers of node:cluster', async () => {
 it('says what to do if raftmesh is in the bundle, and works if it is beside it', async () => {
   const bundle = async (ssr: object): Promise<string> => {
     await writeFile(join(directory, 'source.mjs'), `${START}\nawait node.stop()`)
-    await build({ configFile: false, root: directory, logLevel: 'error', ssr, build: { ssr: 'source.mjs', target: 'node20', outDir: 'out' } })
+    await build({ configFile: false, root: directory, logLevel: 'error', ssr, build: { ssr: 'source.mjs', target: 'node26', outDir: 'out' } })
     await cp(join(directory, 'out'), directory, { recursive: true })
     return await readFile(join(directory, 'out/source.mjs'), 'utf8')
   }

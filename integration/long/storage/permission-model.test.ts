@@ -5,22 +5,34 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
+import { testMesh } from '../../../src/testing/index.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-it("starts a node whose directory has parents that Node's permission model hides", async () => {
+/** Runs a program under Node's permission model, which hides the parents of `directory`. Resolves with its output. */
+async function runRestricted (program: string): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-permission-'))
   onTestFinished(async () => { await rm(directory, { recursive: true }) })
   const code = `
     const { createNode } = await import('${pathToFileURL(join(root, 'dist/src/index.js')).href}')
-    const node = await createNode({ dataDir: ${JSON.stringify(join(directory, 'data'))} })
-    await (await node.join('/raft/shop', { bootstrap: { mode: 'force' } })).set('a', '1')
-    await node.stop()
-    console.log('stopped')`
-  const model = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
-  const network = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : []
+    const dataDir = ${JSON.stringify(join(directory, 'data'))}
+    ${program}`
   // The loader of LevelDB looks for Alpine Linux.
-  const flags = [model, ...network, '--allow-addons', '--allow-fs-read=/etc/alpine-release', `--allow-fs-read=${root}*`, ...['read', 'write'].map(what => `--allow-fs-${what}=${directory}*`)]
-  const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '--eval', code])
-  expect(stdout).toBe('stopped\n')
+  const reads = ['/etc/alpine-release', `${root}*`, `${directory}*`].map(path => `--allow-fs-read=${path}`)
+  const flags = ['--permission', '--allow-net', '--allow-addons', ...reads, `--allow-fs-write=${directory}*`]
+  return (await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '--eval', code])).stdout
+}
+
+it("writes with a client under Node's permission model", async () => {
+  await using mesh = await testMesh({ nodes: 1 })
+  const { node, cluster } = mesh.at(0)
+  await runRestricted(`
+    const node = await createNode({ bootstrap: ${JSON.stringify(node.addresses().map(String))} })
+    await node.client('${cluster.namespace}').set('a', '1')
+    await node.stop()`)
+  expect(await cluster.getText('a')).toBe('1')
+})
+
+it('refuses a data directory there, because the model forbids fsync', async () => {
+  expect(await runRestricted('await createNode({ dataDir }).catch(error => { console.log(error.message) })')).toContain('fsync')
 })

@@ -9,8 +9,7 @@ import { generateKey, preSharedKey } from '@libp2p/pnet'
 import { tcp } from '@libp2p/tcp'
 import { tls } from '@libp2p/tls'
 import { webSockets } from '@libp2p/websockets'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { WebSocket } from 'ws'
+import { describe, expect, it } from 'vitest'
 import { closeAfterTest, temporaryDirectory } from '../../../test/storage/support.js'
 import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
 
@@ -18,17 +17,6 @@ const NAMESPACE = '/raft/transports'
 /** Sizes around those at which buffers are freed, frames are not copied, and noise and yamux split a frame. */
 const VALUE_BYTES = [1, 1_100, 8_000, 8_200, 12_300, 65_400, 65_536, 300_000, 5, 1_000_000]
 const ROUNDS = 3
-
-/**
- * A WebSocket that ignores errors without a listener, as the standard one does. The WebSocket of `ws` throws them. libp2p removes its
- * listeners when it aborts a dial, and the connection can still fail after that.
- */
-class StandardWebSocket extends WebSocket {
-  constructor (address: string) {
-    super(address)
-    this.on('error', () => {})
-  }
-}
 
 async function start (options: CreateNodeOptions): Promise<RaftNode> {
   const node = await createNode({ dataDir: await temporaryDirectory(), ...options })
@@ -66,9 +54,6 @@ describe('replication of small and large values', () => {
   })
 
   it('works over WebSockets', async () => {
-    // The transport dials with the global class, which Node 20 does not have.
-    vi.stubGlobal('WebSocket', StandardWebSocket)
-    onTestFinished(() => { vi.unstubAllGlobals() })
     await expectReplication({ listen: ['/ip4/127.0.0.1/tcp/0/ws'], libp2p: { transports: [webSockets()] } })
   })
 

@@ -1,5 +1,4 @@
 /** Measures the rounds of this process's event loop in CPU time, which other processes do not lengthen. */
-import { existsSync, openSync, readSync } from 'node:fs'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { setImmediate as nextRound } from 'node:timers/promises'
 import { binarySearch } from '../../../src/raft/binary-search.js'
@@ -21,19 +20,11 @@ interface Round { readonly from: number, readonly to: number, readonly busyMs: n
 export const ROUND_TARGET_MS = 25
 /** Shorter rounds are not kept. */
 const SHORT_MS = 2
-const SCHEDSTAT = '/proc/thread-self/schedstat'
 
-/** Returns a function for the CPU time of this thread, in ms. An older Node outside Linux only knows that of the whole process. */
-function cpuClock (): () => number {
-  const { threadCpuUsage } = process as { threadCpuUsage?: () => NodeJS.CpuUsage }
-  if (threadCpuUsage === undefined && existsSync(SCHEDSTAT)) {
-    const [file, buffer] = [openSync(SCHEDSTAT, 'r'), Buffer.alloc(64)]
-    return () => Number.parseInt(buffer.toString('latin1', 0, readSync(file, buffer, 0, buffer.length, 0)), 10) / 1e6
-  }
-  return () => {
-    const { user, system } = threadCpuUsage?.() ?? process.cpuUsage()
-    return (user + system) / 1_000
-  }
+/** Returns the CPU time of this thread, in ms. */
+function threadCpuMs (): number {
+  const { user, system } = process.threadCpuUsage()
+  return (user + system) / 1_000
 }
 
 /** Node reports collections in wall time. So the round loses the same share of its CPU time. */
@@ -47,12 +38,11 @@ function withoutCollections ({ from, to, busyMs, cpuMs }: Round, collections: re
 /** Starts to measure, and to profile if `profile` names a file. Call the returned function to end both. */
 export async function startMeter (profile?: string): Promise<() => Promise<Rounds>> {
   if (profile !== undefined) await profilerMethods.startProfile(null)
-  const cpu = cpuClock()
   const rounds: Round[] = []
   const collections: PerformanceEntry[] = []
   const observer = new PerformanceObserver(list => { collections.push(...list.getEntries()) })
   observer.observe({ entryTypes: ['gc'] })
-  const sample = (): { at: number, idle: number, cpu: number } => ({ at: performance.now(), idle: performance.nodeTiming.idleTime, cpu: cpu() })
+  const sample = (): { at: number, idle: number, cpu: number } => ({ at: performance.now(), idle: performance.nodeTiming.idleTime, cpu: threadCpuMs() })
   const first = sample()
   let last = first
   // An immediate without a reference runs once in each round, but does not keep the loop from sleeping.

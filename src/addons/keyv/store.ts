@@ -85,7 +85,7 @@ export class RaftmeshStore extends EventEmitter {
 
   /** Writes a value. The group deletes it after `ttl` ms. */
   async set (key: string, value: string, ttl?: number): Promise<void> {
-    // For Keyv, 0 and Infinity mean no expiry, and a negative ttl means that the value has expired.
+    // For Keyv 5, 0 and Infinity mean no expiry, and a negative ttl means that the value has expired.
     const expires = typeof ttl === 'number' && ttl !== 0 && ttl !== Infinity
     await this.#handle.set(this.#keyOf(key), value, { ttl: expires ? Math.min(Math.max(1, ttl), MAX_KEY_TTL) : undefined })
   }

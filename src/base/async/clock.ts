@@ -45,7 +45,7 @@ class SystemTimer implements Timer {
 
   constructor (ms: number, fire: () => void) {
     this.#fire = fire
-    // A deadline may have passed meanwhile. Node 22 and Bun print a warning for a negative delay.
+    // A deadline may have passed meanwhile. Node and Bun print a warning for a negative delay.
     this.#wait(Math.max(0, ms))
   }
 

@@ -3,13 +3,10 @@
  *
  * V8 starts a full collection after each few MB of new buffers, however soon they die. And until then, each new buffer needs fresh pages.
  */
-import { MessageChannel } from 'node:worker_threads'
-import type { MessagePort } from 'node:worker_threads'
 
 /** Size below which freeing a buffer costs more than it saves. */
 const MIN_BYTES = 8 * 1024
 
-let closedPort: MessagePort | undefined
 const freeable = new WeakSet<Uint8Array>()
 
 /** Returns whether an array is large and fills its buffer, so that the buffer has no other data. */
@@ -40,11 +37,8 @@ export function freeIfMarked (bytes: Uint8Array): boolean {
   return isMarked
 }
 
-/** Node 20 has no `ArrayBuffer.transfer`. But a closed port takes the buffers of a message, and drops them. */
-function detach ({ buffer }: Uint8Array): void {
-  if (closedPort === undefined) {
-    closedPort = new MessageChannel().port1
-    closedPort.close()
-  }
-  closedPort.postMessage(undefined, [buffer as ArrayBuffer])
+function detach (bytes: Uint8Array): void {
+  const buffer = bytes.buffer as ArrayBuffer
+  // The owner of a marked array may have freed it already.
+  if (!buffer.detached) buffer.transfer(0)
 }

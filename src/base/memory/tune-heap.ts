@@ -48,10 +48,10 @@ function knownFlags ({ versions }: Runtime): string[] {
   if (['bun', 'deno', 'electron'].some(name => name in versions)) return []
   const major = Number.parseInt(versions.node ?? '')
   // A later V8 may drop the flag, and would print an error. Check `node --v8-options` before you raise the bound.
-  return [YOUNG_GENERATION, GROWTH, ...major >= 24 && major <= 26 ? [BUFFERS] : []]
+  return [YOUNG_GENERATION, GROWTH, ...major === 26 ? [BUFFERS] : []]
 }
 
-/** Returns the bytes that the container or the machine has. Without a limit, Node reports 0, undefined or a huge number. */
+/** Returns the bytes that the container or the machine has. Without a limit, a runtime reports 0, undefined or a huge number. */
 const memoryOf = (runtime: Runtime): number => Math.min(runtime.constrainedMemory?.() || Infinity, os.totalmem())
 
 /** Returns the flags in the order in which Node applies them. */

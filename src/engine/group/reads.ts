@@ -8,7 +8,7 @@ import type { Core, ReadResult } from '../../raft/types.js'
 const MAX_ROUNDS = 64
 
 /**
- * What a read waits for.
+ * The condition that a read waits for.
  *
  * - `applied`: a quorum has confirmed its index, and this node has applied that far
  * - `lease`: the same, but the leader's lease may stand in for the quorum

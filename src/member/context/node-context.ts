@@ -76,7 +76,7 @@ export interface LeaderBalancing {
   answer: (from: string, load: LeaderLoad) => LeaderLoad
 }
 
-/** What the namespaces of a node need from its pools. */
+/** The pools of a node, as its namespaces use them. */
 export interface MemberPools {
   /** Returns whether the program has opened a pool of this name, even if that is closed by now. */
   has: (name: string) => boolean

@@ -73,7 +73,7 @@ export class DhtRecords extends MemoryDatastore {
 
   #isSelf (peer: string): boolean { return peer === this.components.peerId.toString() }
 
-  /** kad-dht resets its whole response if the peer store lacks one of the providers. */
+  /** kad-dht names only providers that the peer store has. */
   async #isStored (name: string, options?: AbortOptions): Promise<boolean> {
     const peer = peerIdOrNone(name)
     return peer !== undefined && await this.components.peerStore.has(peer, options)

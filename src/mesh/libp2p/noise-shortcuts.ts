@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import { free, markFreeable, isWorthFreeing } from '../../base/memory/free.js'
-import { allocateShared, asPlainBytes } from '../../base/bytes.js'
+import { allocateShared, asPlainBytes, concatShared } from '../../base/bytes.js'
 import { isBytes } from '../../base/realms.js'
 import { hasFields } from './known-object.js'
 import { countRead } from './read-turns.js'
@@ -129,7 +129,7 @@ class NoiseReader {
     held.append(data.subarray(0, used))
     if (held.byteLength < size) return used
     const parts = [...held]
-    const message = Buffer.concat(parts)
+    const message = concatShared(parts)
     held.consume(size)
     // If noise has completed that message itself, its plaintext may be a view of the data.
     if (parts.some(part => part.buffer === this.#unfinished?.buffer)) free(this.#unfinished as Uint8Array)

@@ -15,16 +15,12 @@ export interface HandlerScope {
 const FRAMES = 100
 
 const scopes = new AsyncLocalStorage<HandlerScope>()
-let running = 0
 
 export async function callCronHandler (scope: HandlerScope, handler: RunHandler, run: RunContext): Promise<void> {
-  running++
   try {
     await scopes.run(scope, handler, run)
   } finally {
     scope.hasEnded = true
-    // Before Node 24, an enabled storage slows all promises of the process down.
-    if (--running === 0) scopes.disable()
   }
 }
 

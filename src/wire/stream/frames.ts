@@ -1,7 +1,7 @@
 import { Uint8ArrayList } from 'uint8arraylist'
 import { isBytes } from '../../base/realms.js'
 import { isPaddedVarint, readVarint, varintEnd, varintSize, writeVarint } from '../../base/varint.js'
-import { allocateShared, asPlainBytes } from '../../base/bytes.js'
+import { allocateShared, asPlainBytes, concatShared } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
 import { freeIfMarked, isWorthFreeing } from '../../base/memory/free.js'
 
@@ -95,7 +95,7 @@ export class FrameDecoder {
     else for (const part of data) this.#parts.push(part.subarray())
     this.#held += data.byteLength
     if (this.#held < this.#needed) return undefined
-    const bytes = asPlainBytes(Buffer.concat(this.#parts))
+    const bytes = concatShared(this.#parts)
     if (isWorthFreeing(bytes)) joined.add(bytes.buffer)
     for (const part of this.#parts) freeIfMarked(part)
     this.#parts = []

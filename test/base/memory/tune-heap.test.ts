@@ -12,7 +12,7 @@ beforeEach(() => { vi.spyOn(os, 'totalmem').mockReturnValue(16_384 * MIB) })
 afterEach(() => { vi.restoreAllMocks() })
 
 function settingsOf (parts: Partial<Runtime>): ReturnType<typeof heapStartSettings> & { later: string[] } {
-  const runtime = { versions: { node: '24.0.0' }, execArgv: [], env: {}, ...parts }
+  const runtime = { versions: { node: '26.0.0' }, execArgv: [], env: {}, ...parts }
   const later: string[] = []
   tuneHeap(runtime, flag => { later.push(flag) })
   return { ...heapStartSettings(runtime), later }
@@ -20,7 +20,7 @@ function settingsOf (parts: Partial<Runtime>): ReturnType<typeof heapStartSettin
 
 describe('the memory settings', () => {
   it.each([
-    [20, [GROWTH]], [22, [GROWTH]], [24, [GROWTH, BUFFERS]], [26, [GROWTH, BUFFERS]], [27, [GROWTH]]
+    [26, [GROWTH, BUFFERS]], [27, [GROWTH]]
   ])('have only flags that Node %i is known to have', (major, later) => {
     expect(settingsOf({ versions: { node: `${major}.1.0` } })).toEqual({ flags: [YOUNG], later, env: { MALLOC_ARENA_MAX: '1' } })
   })
@@ -42,7 +42,7 @@ describe('the memory settings', () => {
   })
 
   it.each(['bun', 'deno', 'electron'])('have no flags on %s', name => {
-    const versions = { node: '24.3.0', [name]: '2.0.0' }
+    const versions = { node: '26.3.0', [name]: '2.0.0' }
     expect(settingsOf({ versions, env: { NODE_OPTIONS: YOUNG } })).toMatchObject({ flags: [], later: [] })
   })
 

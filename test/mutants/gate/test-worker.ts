@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import { createVitest } from 'vitest/node'
-import type { TestCase, TestModule, TestSuite } from 'vitest/node'
 
 export interface TestOrder {
   readonly file: string
@@ -38,23 +37,15 @@ async function run ({ file, names, change }: TestOrder): Promise<TestReport> {
   const vitest = await started
   for (const changed of [current, change]) if (changed !== undefined) vitest.invalidateFile(join(root, changed.file))
   current = change
-  const testNamePattern = names === undefined ? undefined : new RegExp(`^(${names.map(escaped).join('|')})$`)
-  const specification = vitest.getRootProject().createSpecification(join(root, file), { testNamePattern })
+  const specification = vitest.getRootProject().createSpecification(join(root, file), { testNames: names?.slice() })
   // The results of an earlier run of this file must not count for this one.
   vitest.state.filesMap.clear()
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications([specification])
-  const withState = (state: 'passed' | 'failed'): string[] => testModules.flatMap(module => [...module.children.allTests(state)].map(nameOf))
+  const withState = (state: 'passed' | 'failed'): string[] =>
+    testModules.flatMap(module => [...module.children.allTests(state)].map(({ fullName }) => fullName))
   const errors = [...testModules.flatMap(module => module.errors()), ...unhandledErrors as Error[]]
   return { passed: withState('passed'), failed: withState('failed').at(0), errors: errors.map(({ message }) => message) }
 }
-
-/** Returns the name that `vitest -t` matches. */
-function nameOf ({ name, parent }: TestCase | TestSuite): string {
-  const above: TestSuite | TestModule = parent
-  return above.type === 'module' ? name : `${nameOf(above)} ${name}`
-}
-
-function escaped (text: string): string { return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') }
 
 process.on('message', (order: TestOrder) => { void run(order).then(report => process.send?.(report)) })
 process.on('disconnect', () => process.exit(0))

@@ -27,7 +27,7 @@ export class WorkerProcess {
    * machine, it is a limit for the seed's CPU time.
    */
   run (order: RangeOrder, hangMs: number, events: RangeEvents): Promise<void> {
-    const { promise, resolve } = withResolvers()
+    const { promise, resolve } = Promise.withResolvers<void>()
     let seed = order.from
     let timer: NodeJS.Timeout | undefined
     const watch = (): void => {
@@ -73,10 +73,4 @@ export class WorkerProcess {
     this.ended = true
     this.child.kill('SIGKILL')
   }
-}
-
-function withResolvers (): { promise: Promise<void>, resolve: () => void } {
-  let resolve!: () => void
-  const promise = new Promise<void>(done => { resolve = done })
-  return { promise, resolve }
 }
