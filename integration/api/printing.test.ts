@@ -51,7 +51,7 @@ it.each(KINDS)('the objects of %s print a short summary without a secret', async
   expectSummaries(objects)
   expect(print(cluster)).toBe("Cluster { namespace: '/raft/shop', state: 'leader' }")
   expect(print(items[1])).toMatch(/^JsonQueueItem \{ sequence: 2, .*value: 17/)
-  expect(print(await view.queue('q').pop())).toMatch(/JsonQueueItem \{ sequence: 3, .*InvalidValueError/s)
+  expect(print(await view.queue('q').pop())).toMatch(/JsonQueueItem \{ sequence: 3,\s.*InvalidValueError/s)
   const lease = await cluster.lease({ ttl: 60_000 })
   expect(JSON.stringify({ lease })).toBe(`{"lease":{"id":${lease.id},"ttl":60000}}`)
   await node.stop()
