@@ -19,16 +19,18 @@ import { Network } from './network.js'
 import { joinOptionsOf, resolveMeshOptions } from './options.js'
 import { allFinished, waitFor } from './wait.js'
 import { keyOption } from '../api/protections.js'
-import type { Client, ClientOptions, Cluster, JoinOptions, RaftNode } from '../api/api.js'
+import type { Client, Cluster, JoinOptions, RaftNode } from '../api/api.js'
 import type { ResolvedMeshOptions } from './options.js'
-import type { TestJoinOptions, TestMesh, TestMeshOptions, TestNode, TestWaitOptions } from './types.js'
+import type { TestClientOptions, TestJoinOptions, TestMesh, TestMeshOptions, TestNode, TestWaitOptions } from './types.js'
 import type { Check, WaitLimits } from './wait.js'
-import type { PrivateKey } from '@libp2p/interface'
+import type { PeerId, PrivateKey } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
 
 const WAIT_MS = 10_000
 /** A member whose request for a vote is refused gets ready only after ten seconds. */
 const READY_MS = 2 * WAIT_MS
+/** Longest delay of a link for which the preset `local` is the default, in ms. */
+const LOCAL_DELAY_MS = 25
 /**
  * The mesh connects all nodes itself, so it needs no DHT, which would take a quarter of the time of a start. The DHT and the monitor also
  * repeat their work on global timers, thousands of times if a test advances fake timers by a day.
@@ -77,16 +79,20 @@ class Mesh implements TestMesh {
 
   readonly namespace: string
   readonly nodes: readonly Member[]
-  readonly #network = new Network()
+  readonly #network: Network
+  readonly #preset: JoinOptions['preset']
+  /** The peer ids of the nodes and clients. */
+  readonly #peers = new Map<TestNode | Client, PeerId>()
   readonly #joined = new Map<string, Joined>()
   readonly #clientNodes: Array<Promise<RaftNode>> = []
   readonly #closing = new AbortController()
   readonly #realTimers = useRealTimers()
   #closed: Promise<void> | undefined
 
-  constructor (readonly directory: string, keys: readonly PrivateKey[], { namespace, node }: ResolvedMeshOptions) {
+  constructor (readonly directory: string, keys: readonly PrivateKey[], { namespace, node, delayMs }: ResolvedMeshOptions) {
     const { signal } = this.#closing
-    const network = this.#network
+    const network = this.#network = new Network(delayMs)
+    this.#preset = delayMs > LOCAL_DELAY_MS ? 'global' : 'local'
     setMaxListeners(0, signal)
     this.namespace = namespace
     this.nodes = keys.map((privateKey, index) => {
@@ -99,10 +105,11 @@ class Mesh implements TestMesh {
         libp2p: { ...LIBP2P, connectionGater: network.gaterOf(peerId) }
       }
       const joins = (): Array<[string, JoinOptions]> => [...this.#joined].map(([name, { options, founders }]) => {
-        return [name, withDefaults(joinOptionsOf(options, index), founders)]
+        return [name, withDefaults(joinOptionsOf(options, index), founders, this.#preset)]
       })
       return new Member({ index, peerId, namespace, options, network, joins, namespaces: () => [...this.#joined.keys()], signal })
     })
+    for (const member of this.nodes) this.#peers.set(member, member.peerId)
   }
 
   at (index: number): TestNode {
@@ -122,7 +129,7 @@ class Mesh implements TestMesh {
     const clusters: Cluster[] = []
     try {
       await allFinished(nodes.map(async (node, index) => {
-        clusters[index] = await node.join(namespace, { ...withDefaults(own[index], founders), signal: linked.signal })
+        clusters[index] = await node.join(namespace, { ...withDefaults(own[index], founders, this.#preset), signal: linked.signal })
       }))
       this.#joined.set(namespace, { options, founders, encryptionKey: own[0].encryptionKey })
       await this.leader({ namespace, signal: linked.signal })
@@ -135,19 +142,27 @@ class Mesh implements TestMesh {
     }
   }
 
-  async client (options: ClientOptions & { namespace?: string | undefined } = {}): Promise<Client> {
+  async client (options: TestClientOptions = {}): Promise<Client> {
     if (typeof options !== 'object' || options === null) {
       throw new InvalidArgumentError(`The options of client must be an object such as { namespace }, got ${describe(options)}`)
     }
-    const { namespace = this.namespace, ...own } = options
+    const { namespace = this.namespace, beside, ...own } = options
+    if (beside !== undefined && !this.nodes.includes(beside as Member)) {
+      throw new InvalidArgumentError(`beside must be a node of this mesh, such as mesh.at(0), got ${describe(beside)}`)
+    }
     await checkTimersRun()
+    const privateKey = await generateKeyPair('Ed25519')
+    const self = peerIdFromPrivateKey(privateKey)
+    if (beside !== undefined) this.#network.placeBeside(self, this.nodes[beside.index].peerId)
     const { encryptionKey } = this.#find(namespace)
-    const starting = createNode({ libp2p: LIBP2P })
+    const starting = createNode({ privateKey, libp2p: { ...LIBP2P, connectionGater: this.#network.gaterOf(self) } })
     this.#clientNodes.push(starting)
     const node = await starting
     await this.#network.add(node)
     this.#closing.signal.throwIfAborted()
-    return node.client(namespace, { ...keyOption(encryptionKey), peers: this.nodes.map(({ peerId }) => peerId), ...own })
+    const client = node.client(namespace, { ...keyOption(encryptionKey), peers: this.nodes.map(({ peerId }) => peerId), ...own })
+    this.#peers.set(client, self)
+    return client
   }
 
   async leader (options?: TestWaitOptions): Promise<TestNode> {
@@ -160,16 +175,19 @@ class Mesh implements TestMesh {
     })
   }
 
-  async partition (...sides: ReadonlyArray<readonly TestNode[]>): Promise<void> {
+  async partition (...sides: ReadonlyArray<ReadonlyArray<TestNode | Client>>): Promise<void> {
     this.#closing.signal.throwIfAborted()
-    if (sides.length === 0 || !sides.every(side => Array.isArray(side) && side.every(node => this.nodes.includes(node as Member)))) {
-      throw new InvalidArgumentError('Each side of a partition must be an array of nodes of this mesh, as in partition([mesh.at(0)])')
+    if (sides.length === 0 || !sides.every(side => Array.isArray(side) && side.every((peer: TestNode | Client) => this.#peers.has(peer)))) {
+      throw new InvalidArgumentError('Each side of a partition must be an array of nodes and clients of this mesh, as in partition([mesh.at(0)])')
     }
     const named = sides.flat()
     const twice = named.find((node, i) => named.indexOf(node) !== i)
-    if (twice !== undefined) throw new InvalidArgumentError(`The partition names node ${twice.index} twice: put it on one side`)
+    if (twice !== undefined) {
+      const name = twice instanceof Member ? `node ${twice.index}` : 'a client'
+      throw new InvalidArgumentError(`The partition names ${name} twice: put it on one side`)
+    }
     const rest = this.nodes.filter(node => !named.includes(node))
-    await this.#network.partition([...sides, rest].map(side => side.map(({ index }) => this.nodes[index].peerId)))
+    await this.#network.partition([...sides, rest].map(side => side.flatMap(peer => this.#peers.get(peer) ?? [])))
   }
 
   async heal (): Promise<void> {
@@ -253,7 +271,7 @@ function checkReady (clusters: readonly Cluster[]): Check<void> {
   return reasons.length === 0 ? { value: undefined } : { missing: reasons.join(', ') }
 }
 
-function withDefaults (own: JoinOptions, founders: string[]): JoinOptions {
-  const { preset = 'local', useDht = false, bootstrap = {} } = own
+function withDefaults (own: JoinOptions, founders: string[], meshPreset: JoinOptions['preset']): JoinOptions {
+  const { preset = meshPreset, useDht = false, bootstrap = {} } = own
   return { ...own, preset, useDht, bootstrap: bootstrap.mode === undefined ? { ...bootstrap, mode: 'founders', founders } : bootstrap }
 }

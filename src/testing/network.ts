@@ -1,22 +1,39 @@
+import { delayInput } from './delay.js'
 import { allFinished } from './wait.js'
 import type { RaftNode } from '../api/api.js'
-import type { ConnectionGater, PeerId } from '@libp2p/interface'
+import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/interface'
 
-/** The connections between the nodes of a test mesh, and its partition. */
+/** The connections between the nodes of a test mesh, their delay, and the partition. */
 export class Network {
   readonly #nodes = new Set<RaftNode>()
-  /** Side of each peer id. Peers without one, such as clients, reach everybody. */
+  /** Side of each peer id. Peers without one reach everybody. */
   #sides = new Map<string, number>()
+  /** For the peer id of a client, the node that it reaches without a delay. */
+  readonly #neighbours = new Map<string, PeerId>()
+
+  /** @param delayMs - time that data takes in each direction */
+  constructor (private readonly delayMs: number) {}
+
+  /** Call it before the two connect. */
+  placeBeside (client: PeerId, node: PeerId): void { this.#neighbours.set(client.toString(), node) }
 
   reaches (from: PeerId, to: PeerId): boolean {
     const [a, b] = [this.#sides.get(from.toString()), this.#sides.get(to.toString())]
     return a === undefined || b === undefined || a === b
   }
 
-  /** Returns the gater that makes a node obey the partition. */
+  /** Returns the gater that makes a node obey the partition, and delays its connections. */
   gaterOf (self: PeerId): ConnectionGater {
     const deny = (peer: PeerId): boolean => !this.reaches(self, peer)
-    return { denyDialPeer: deny, denyInboundUpgradedConnection: deny, denyOutboundUpgradedConnection: deny }
+    // The first moment at which the peer is known. It comes before the muxer measures the round trip.
+    const delay = (peer: PeerId, connection: MultiaddrConnection): boolean => {
+      if (this.delayMs > 0 && !this.#isBeside(self, peer) && !this.#isBeside(peer, self)) delayInput(connection, this.delayMs)
+      return false
+    }
+    return {
+      denyDialPeer: deny, denyInboundUpgradedConnection: deny, denyOutboundUpgradedConnection: deny,
+      denyInboundEncryptedConnection: delay, denyOutboundEncryptedConnection: delay
+    }
   }
 
   /** Connects a node that has started to all that it may reach. */
@@ -37,6 +54,8 @@ export class Network {
     for (const node of nodes) this.#cut(node)
     await allFinished(nodes.flatMap((node, i) => nodes.slice(0, i).map(async other => { await this.#connect(node, other) })))
   }
+
+  #isBeside (client: PeerId, node: PeerId): boolean { return this.#neighbours.get(client.toString())?.equals(node) === true }
 
   #cut ({ libp2p, peerId }: RaftNode): void {
     for (const connection of libp2p.getConnections()) {

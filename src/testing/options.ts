@@ -1,4 +1,4 @@
-import { checkNumber, checkOptions, describe } from '../base/arguments.js'
+import { checkDuration, checkNumber, checkOptions, describe } from '../base/arguments.js'
 import { isPromise } from '../base/realms.js'
 import { InvalidArgumentError } from '../errors.js'
 import { resolveJoinOptions } from '../api/options.js'
@@ -8,13 +8,17 @@ import type { TestJoinOptions, TestMeshOptions, TestNodeOptions } from './types.
 
 /** A group has at most nine founders. */
 const MAX_NODES = 9
+/** With a longer delay, the elections of every preset would time out. */
+const MAX_DELAY_MS = 500
 const SET_BY_MESH = ['dataDir', 'listen', 'announce', 'bootstrap', 'mdns', 'privateKey', 'libp2p', 'signal']
 
-export interface ResolvedMeshOptions { readonly nodes: number, readonly namespace: string, readonly node: TestNodeOptions }
+export interface ResolvedMeshOptions {
+  readonly nodes: number, readonly namespace: string, readonly node: TestNodeOptions, readonly delayMs: number
+}
 
 /** Checks the options of `testMesh`, except `join`. `createNode` checks the values in `node`. */
 export function resolveMeshOptions (options: TestMeshOptions): ResolvedMeshOptions {
-  checkOptions(options, ['nodes', 'namespace', 'join', 'node', 'signal'], 'the options of testMesh')
+  checkOptions(options, ['nodes', 'namespace', 'join', 'node', 'delay', 'signal'], 'the options of testMesh')
   const { namespace = '/raft/test', node = {} } = options
   checkNamespace(namespace)
   if (typeof node !== 'object' || node === null || Array.isArray(node)) {
@@ -23,7 +27,8 @@ export function resolveMeshOptions (options: TestMeshOptions): ResolvedMeshOptio
   }
   const taken = SET_BY_MESH.find(name => name in node)
   if (taken !== undefined) throw new InvalidArgumentError(`testMesh sets node.${taken} itself: leave it out`)
-  return { nodes: checkNumber(options.nodes, 3, 'nodes', { min: 1, max: MAX_NODES, integer: true }), namespace, node }
+  const delayMs = checkDuration(options.delay, 0, 'delay', { min: 0, max: MAX_DELAY_MS })
+  return { nodes: checkNumber(options.nodes, 3, 'nodes', { min: 1, max: MAX_NODES, integer: true }), namespace, node, delayMs }
 }
 
 /** Returns the checked options of `join` for one node. */

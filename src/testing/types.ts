@@ -1,10 +1,10 @@
 import type { AbortOptions } from '../base/async/signals.js'
-import type { Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../api/api.js'
+import type { Client, ClientOptions, Cluster, CreateNodeOptions, Duration, JoinOptions, RaftNode } from '../api/api.js'
 
 /**
  * Options of `join` for all nodes, or a function that returns them for one node. The function is called at each start of a node, so it can
- * create a new state machine each time. Two defaults differ from those of `join`: the preset is `local`, and the voters found the group
- * at once.
+ * create a new state machine each time. Two defaults differ from those of `join`: the preset is `local` (`global` with a `delay`
+ * of more than 25 ms), and the voters found the group at once.
  */
 export type TestJoinOptions = JoinOptions | ((index: number) => JoinOptions)
 
@@ -22,6 +22,16 @@ export interface TestMeshOptions extends AbortOptions {
   join?: TestJoinOptions | undefined
   /** Options of `createNode` for all nodes. `balanceLeaders` is false by default, so that a leader changes only if the test causes it. */
   node?: TestNodeOptions | undefined
+  /** Time in ms that data takes on each link between nodes and clients, so a round trip takes twice as long. Default 0, at most 500. */
+  delay?: Duration | undefined
+}
+
+/** Options of {@link TestMesh.client}. */
+export interface TestClientOptions extends ClientOptions {
+  /** Default: the namespace of the mesh. */
+  namespace?: string | undefined
+  /** The node at the client's own site. The link between the two has no `delay`. */
+  beside?: TestNode | undefined
 }
 
 /** Options of the methods of a {@link TestMesh} that wait for something. */
@@ -79,12 +89,12 @@ export interface TestMesh extends AsyncDisposable {
    */
   at: (index: number) => TestNode
   /**
-   * Creates a client with an identity of its own. It gets the `encryptionKey` of the namespace, unless the options have one. Partitions do
-   * not affect it: it reaches every running node.
+   * Creates a client with an identity of its own. It gets the `encryptionKey` of the namespace, unless the options have one. It reaches
+   * every running node, unless a side of the partition names it.
    *
    * @throws UnknownNamespaceError if the mesh has not joined the namespace; the errors of `RaftNode.client`
    */
-  client: (options?: ClientOptions & { namespace?: string | undefined }) => Promise<Client>
+  client: (options?: TestClientOptions) => Promise<Client>
   /**
    * Makes all nodes join one more namespace, and waits until it has a leader and the nodes are ready. Returns the handles in the order of
    * `nodes`.
@@ -100,12 +110,12 @@ export interface TestMesh extends AsyncDisposable {
    */
   leader: (options?: TestWaitOptions) => Promise<TestNode>
   /**
-   * Splits the network: nodes reach only those on their own side. The nodes that no side names form one more side. It replaces an earlier
-   * partition, and also holds for nodes that restart.
+   * Splits the network: nodes and clients reach only those on their own side. The nodes that no side names form one more side, and the
+   * clients that no side names reach every node. It replaces an earlier partition, and also holds for nodes that restart.
    *
-   * @throws InvalidArgumentError if a side is not an array of nodes of this mesh, or a node is on two sides
+   * @throws InvalidArgumentError if a side is not an array of nodes and clients of this mesh, or one of them is on two sides
    */
-  partition: (...sides: ReadonlyArray<readonly TestNode[]>) => Promise<void>
+  partition: (...sides: ReadonlyArray<ReadonlyArray<TestNode | Client>>) => Promise<void>
   /** Ends the partition. Resolves when all running nodes are connected again. */
   heal: () => Promise<void>
   /**

@@ -259,7 +259,8 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
   'recipes/session.ts': [['ttl', async ttl => { await (await client.session({ ttl })).close() }]],
   'storage/node/node-store.ts': [
     ['waitForDataDir', async (waitForDataDir, name) => { await (await openNodeStore(join(nodes.directory, name), { waitForDataDir })).close() }]
-  ]
+  ],
+  'testing/types.ts': [['delay', async delay => { await (await testMesh({ nodes: 1, delay })).close() }]]
 }
 
 function sources (): Array<[file: string, code: string]> {

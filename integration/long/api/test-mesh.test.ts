@@ -33,6 +33,41 @@ describe('a test mesh', () => {
     expect(JSON.stringify(warnings.mock.calls)).not.toContain('RAFTMESH_DHT')
   })
 
+  it('delays every link, except that of a client beside a node', async () => {
+    const delay = 60
+    await using mesh = await testMesh({ nodes: 2, delay })
+    const leader = await mesh.leader()
+    const client = await mesh.client({ beside: mesh.at(0) })
+    const fastest = async (call: () => Promise<unknown>): Promise<number> => {
+      const times: number[] = []
+      while (times.length < 5) {
+        const start = performance.now()
+        await call()
+        times.push(performance.now() - start)
+      }
+      return Math.min(...times)
+    }
+    const readAt = (index: number) => async () => await client.get('key', { consistency: 'stale', peer: mesh.at(index).node.peerId })
+    // A timer may fire a little early.
+    expect(await fastest(async () => await leader.cluster.set('key', 'value'))).toBeGreaterThan(1.9 * delay)
+    expect(await fastest(readAt(1))).toBeGreaterThan(1.9 * delay)
+    expect(await fastest(readAt(0))).toBeLessThan(delay)
+    await expect(mesh.client({ beside: 0 as unknown as TestNode })).rejects.toThrow('beside must be a node of this mesh')
+    await expect(testMesh({ delay: -1 })).rejects.toThrow('delay')
+  })
+
+  it('cuts off the clients that a partition names, and no others', async () => {
+    await using mesh = await testMesh({ nodes: 1 })
+    const [cut, other] = [await mesh.client(), await mesh.client()]
+    await cut.set('key', 'old')
+    await mesh.partition([cut])
+    await other.set('key', 'new')
+    await expect(cut.get('key', { barrier: 500 })).rejects.toMatchObject({ name: 'UnavailableError' })
+    await expect(mesh.partition([cut], [cut])).rejects.toThrow('names a client twice')
+    await mesh.heal()
+    expect(await cut.getText('key')).toBe('new')
+  })
+
   it('has nodes with a leader and clients, and leaves nothing behind', async () => {
     const mesh = await testMesh({ nodes: 3 })
     onTestFinished(async () => { await mesh.close() })
