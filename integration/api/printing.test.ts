@@ -46,6 +46,7 @@ it.each(KINDS)('the objects of %s print a short summary without a secret', async
     cluster.eventLog('log'), cluster.eventLog('log').follow(), await cluster.eventLog('log').listen(),
     queue, ...items, cluster.cron, await cluster.cron.run('job', async () => {}),
     view, session.json(), view.queue('q'), view.cron, await view.watch({ prefix: 'a' }), await view.subscribe('topic'),
+    await cluster.mirror(), await view.mirror(),
     new RaftmeshStore(cluster), new RaftmeshCoordinator(cluster)
   ]
   expectSummaries(objects)

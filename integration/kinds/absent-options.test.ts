@@ -58,6 +58,11 @@ describe.each(['createNode', 'spawnNode'] as const)('%s', kind => {
     expect(await cluster.deleteRange({ prefix: 'other', from: undefined, to: undefined })).toMatchObject({ deleted: 1 })
   })
 
+  it('takes undefined options of a mirror as their defaults', async () => {
+    await using mirror = await client.mirror({ prefix: 'k', maxBytes: undefined, confirmEvery: undefined, consistency: undefined })
+    expect([mirror.getText('k'), mirror.age < Infinity]).toEqual(['old', true])
+  })
+
   it.each([undefined, '', ' '.repeat(40)])('refuses the secret %j', async secret => {
     await expect(node.serveHttp({ secret })).rejects.toThrow('The secret of the gateway')
     await expect(node.serveHttp({ secret, metricsOnly: true })).rejects.toThrow('The secret for metrics')

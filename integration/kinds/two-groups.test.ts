@@ -7,7 +7,7 @@ import { generateEncryptionKey } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
 import type { Parsed } from '../../src/cli/command.js'
-import type { JoinOptions } from '../../src/index.js'
+import type { BytesMirror, JoinOptions } from '../../src/index.js'
 import type { Kind } from '../../test/docs/either-kind.js'
 
 const NS = '/raft/twins'
@@ -43,6 +43,16 @@ async function provisionalPair (nodes: Nodes, options: JoinOptions, write: (grou
 const merged = async (groups: Group[]): Promise<void> => {
   await vi.waitFor(() => { expect(groups.map(({ cluster }) => cluster.members().length)).toEqual([2, 2]) }, WAIT)
 }
+
+it('a mirror has the keys of both groups after a merge', async () => {
+  await using nodes = await Nodes.create()
+  const mirrors: BytesMirror[] = []
+  await merged(await provisionalPair(nodes, { encryptionKey }, async ({ cluster }, side) => {
+    await cluster.set(`flags/${side}`, side)
+    mirrors.push(await cluster.mirror({ prefix: 'flags/' }))
+  }))
+  for (const mirror of mirrors) await vi.waitFor(() => { expect([...mirror.keys()]).toEqual(['flags/left', 'flags/right']) }, WAIT)
+})
 
 it.each(KINDS)('the younger of two established groups waits, and its holder loses the lock: %s', async kind => {
   await using nodes = await Nodes.create()

@@ -98,6 +98,7 @@ export const SLOW = [
   'integration/kinds/lost-voter.test.ts',
   'integration/kinds/metrics.test.ts',
   'integration/kinds/mistaken-key.test.ts',
+  'integration/kinds/mirror.test.ts',
   'integration/kinds/mistakes.test.ts',
   'integration/kinds/new-leader.test.ts',
   'integration/kinds/not-admitted.test.ts',

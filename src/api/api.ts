@@ -25,4 +25,5 @@ export type {
   Row, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent, WatchOptions, WriteOptions,
   Written
 } from '../recipes/key-value.js'
+export type { BytesMirror, Mirror, MirrorOptions } from '../recipes/mirror-types.js'
 export type { Session, SessionOptions } from '../recipes/session.js'

@@ -68,6 +68,8 @@ export class CommandStreams implements CommandPort {
 
   roundTripMs (peer: PeerId): number { return this.connections.opened(peer.toString())?.roundTripMs ?? 0 }
 
+  hasStream (peer: PeerId): boolean { return this.connections.opened(peer.toString()) !== undefined || peer.equals(this.self) }
+
   slowPathBytes (peer: PeerId): number { return this.connections.opened(peer.toString())?.slowPathBytes ?? Infinity }
 
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {

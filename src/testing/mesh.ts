@@ -92,7 +92,7 @@ class Mesh implements TestMesh {
   constructor (readonly directory: string, keys: readonly PrivateKey[], { namespace, node, delayMs }: ResolvedMeshOptions) {
     const { signal } = this.#closing
     const network = this.#network = new Network(delayMs)
-    this.#preset = delayMs > LOCAL_DELAY_MS ? 'global' : 'local'
+    this.#preset = delayMs > LOCAL_DELAY_MS ? 'regional' : 'local'
     setMaxListeners(0, signal)
     this.namespace = namespace
     this.nodes = keys.map((privateKey, index) => {

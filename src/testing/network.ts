@@ -12,7 +12,7 @@ export class Network {
   readonly #neighbours = new Map<string, PeerId>()
 
   /** @param delayMs - time that data takes in each direction */
-  constructor (private readonly delayMs: number) {}
+  constructor (private readonly delayMs = 0) {}
 
   /** Call it before the two connect. */
   placeBeside (client: PeerId, node: PeerId): void { this.#neighbours.set(client.toString(), node) }

@@ -3,7 +3,7 @@ import type { Client, ClientOptions, Cluster, CreateNodeOptions, Duration, JoinO
 
 /**
  * Options of `join` for all nodes, or a function that returns them for one node. The function is called at each start of a node, so it can
- * create a new state machine each time. Two defaults differ from those of `join`: the preset is `local` (`global` with a `delay`
+ * create a new state machine each time. Two defaults differ from those of `join`: the preset is `local` (`regional` with a `delay`
  * of more than 25 ms), and the voters found the group at once.
  */
 export type TestJoinOptions = JoinOptions | ((index: number) => JoinOptions)
@@ -22,7 +22,7 @@ export interface TestMeshOptions extends AbortOptions {
   join?: TestJoinOptions | undefined
   /** Options of `createNode` for all nodes. `balanceLeaders` is false by default, so that a leader changes only if the test causes it. */
   node?: TestNodeOptions | undefined
-  /** Time in ms that data takes on each link between nodes and clients, so a round trip takes twice as long. Default 0, at most 500. */
+  /** Time in ms that data takes on each link between nodes and clients, so a round trip takes twice as long. Default 0, at most 200. */
   delay?: Duration | undefined
 }
 

@@ -14,6 +14,7 @@ const sections = {
   HttpServerOptions: 'serveHttp(node, options)',
   ScanOptions: 'Reads',
   WatchOptions: 'Watches',
+  MirrorOptions: 'Mirrors',
   QueueLimits: 'Queues',
   RunOptions: 'Cron jobs'
 }

@@ -227,6 +227,7 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     await using held = await cluster.lock(name)
     await waits(async signal => await client.lock(held.name, { wait, signal }))
   }]],
+  'recipes/mirror-types.ts': [['confirmEvery', async (confirmEvery, prefix) => { await (await client.mirror({ prefix, confirmEvery })).close() }]],
   'recipes/queue/queue-consumer.ts': [
     ['visibility', async (visibility, name) => await client.queue(name).pop({ visibility })],
     ['wait', async (wait, name) => { await waits(async signal => await client.queue(name).pop({ wait, signal })) }],

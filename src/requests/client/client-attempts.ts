@@ -28,6 +28,7 @@ export interface Sending<T> {
   /** The log index in the response to a write, or 0. */
   index: number
   left?: LeftCopies
+  hasFailed?: boolean
 }
 
 /**
@@ -75,7 +76,7 @@ export class ClientAttempts {
         'asking its members: try again')
     }
     const holder = at === undefined ? parseView(sending.action.scan?.view)?.holder : undefined
-    const known = this.parts.routing.pickIfWorking(holder) ?? this.search.pick(options)
+    const known = this.parts.routing.pickIfWorking(holder) ?? this.search.pick(options, sending.hasFailed)
     if (known === undefined || group.id === undefined) copies?.holdLater()
     const peer = known ?? await this.search.find(remainingMs, signal, at)
     if (group.id === undefined) {
@@ -101,6 +102,7 @@ export class ClientAttempts {
       this.#served(peer, response, id, options)
       return answer
     } catch (error) {
+      sending.hasFailed = true
       throw await this.#failed(peer, error, remainingMs, options)
     }
   }

@@ -320,6 +320,13 @@ export class ClientRouting {
 
   pickAnother (): void { this.#watching = undefined }
 
+  /** Returns the peers that are not silent, and have not just failed. They may lack a leader. */
+  working (): PeerId[] {
+    const now = this.clock.now()
+    const works = ({ id, claims, restsUntil }: PeerRecord): boolean => !claims && restsUntil <= now && !this.isSilent(id)
+    return [...this.#records.values()].filter(works).map(({ id }) => id)
+  }
+
   /** Returns the other peers that are known to be members. */
   membersBesides (peer: PeerId): PeerId[] { return this.#members().map(({ id }) => id).filter(id => !id.equals(peer)) }
 

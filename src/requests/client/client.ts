@@ -197,6 +197,7 @@ export class Client extends AdminHandle implements ClientApi {
     const { encodeRequest, decodeResponse } = queryCodecs[query.type as K]
     const urgentMs = options?.urgentUntil === undefined ? 0 : Math.ceil(options.urgentUntil - this.#init.clock.now())
     const isUrgent = urgentMs > 0
+    const isStale = 'consistency' in query && query.consistency === 'stale'
     // A node that is not a member for a while uses this client with the long polls of a member. They are shortened, because a lost response
     // would delay its watches for as long.
     const brief: Query<K> = 'waitMs' in query
@@ -214,7 +215,7 @@ export class Client extends AdminHandle implements ClientApi {
         // Messages carry no id, so a retry could deliver this one twice.
         write: query.type === 'publish',
         waitMs: 'waitMs' in brief ? brief.waitMs : 0,
-        anyone: 'atLeader' in query && !query.atLeader ? 'same' : query.type === 'changes' && !isUrgent
+        anyone: isStale ? 'nearest' : 'atLeader' in query && !query.atLeader ? 'same' : query.type === 'changes' && !isUrgent
       })
   }
 

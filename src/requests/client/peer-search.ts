@@ -29,8 +29,8 @@ export class PeerSearch {
     this.finder = parts.init.finder(parts.routing, parts.group)
   }
 
-  /** Returns the best known peer for a request. */
-  pick ({ waitMs = 0, anyone = false, at, overdueMs }: ClientRequestOptions): PeerId | undefined {
+  /** Returns the best known peer for a request. `hasFailed`: an earlier attempt has failed, perhaps at the nearest member. */
+  pick ({ waitMs = 0, anyone = false, at, overdueMs }: ClientRequestOptions, hasFailed = false): PeerId | undefined {
     const { routing } = this.parts
     if (overdueMs !== undefined) return routing.pickToRenew()
     if (at !== undefined) {
@@ -38,6 +38,7 @@ export class PeerSearch {
       return routing.knows(peer) ? peer : undefined
     }
     if (anyone === 'same') return routing.pickSame()
+    if (anyone === 'nearest') return hasFailed ? routing.pick() : this.#pickNearest()
     if (anyone) return routing.pickAny()
     return waitMs > 0 ? routing.pickToWait() : routing.pick()
   }
@@ -86,6 +87,19 @@ export class PeerSearch {
     this.finder.reach(leader, via).then(reached => {
       if (reached) this.parts.routing.leads(leader)
     }, () => { /* the member goes on forwarding */ })
+  }
+
+  /** Returns the working member with the shortest round trip. Short ones are all 0, so a client within one site keeps its usual peer. */
+  #pickNearest (): PeerId | undefined {
+    const { routing, init: { port } } = this.parts
+    const distanceOf = (peer: PeerId): number => port.hasStream?.(peer) === false ? Infinity : port.roundTripMs?.(peer) ?? 0
+    const usual = routing.pick()
+    if (usual === undefined || distanceOf(usual) === 0) return usual
+    const working = routing.working()
+    const nearest = working.reduce((best, peer) => distanceOf(peer) < distanceOf(best) ? peer : best, usual)
+    // A probe opens a stream, so later reads know whether that member is nearer.
+    if (distanceOf(nearest) > 0) for (const peer of working) if (distanceOf(peer) === Infinity) port.watch?.probeSoon(peer)
+    return nearest
   }
 
   #askProgram (): void {

@@ -16,8 +16,11 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly write?: boolean
   /** How long the peer may wait for an event before it responds, in ms. It is added to the timeout. */
   readonly waitMs?: number
-  /** Whether any member can serve the request as well as the leader. `same`: it should be the one that served the last such. */
-  readonly anyone?: boolean | 'same'
+  /**
+   * Whether any member can serve the request as well as the leader. `same`: it should be the one that served the last such. `nearest`: it
+   * should be the one with the shortest round trip.
+   */
+  readonly anyone?: boolean | 'same' | 'nearest'
   /** Default: the timeout of the client's options. */
   readonly timeoutMs?: number
   /** How long a write without an id waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */

@@ -15,6 +15,8 @@ import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
 import { lastKey, listPages, wholeList } from './list-pages.js'
+import { Confirmations } from './mirror/confirmations.js'
+import { openBytesMirror, openMirror } from './mirror/mirror.js'
 import { holdingsOf } from '../../recipes/shared/granting-group.js'
 import { graceOf, ttlInGroup } from '../../recipes/shared/lease-ttl.js'
 import { Renewals } from '../../recipes/shared/renewals.js'
@@ -34,6 +36,9 @@ import { noteAcknowledgements } from '../../recipes/queue/queue-transaction.js'
 import { WatchStarts } from './watch-starts.js'
 import { KvWatch } from './watch.js'
 import type { KeptLeases, LeaseContext } from './lease.js'
+import type { MirrorHandle } from './mirror/mirror.js'
+import type { MirrorSource } from './mirror/mirror-feed.js'
+import type { BytesMirror, MirrorOptions } from '../../recipes/mirror-types.js'
 import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
   ReadOptions, ReadResult, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
@@ -108,6 +113,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   #madeLeaseContext: LeaseContext | undefined
   #restarts: TaskLimit | undefined
   #watchStarts: WatchStarts | undefined
+  #confirmations: Confirmations | undefined
   #recipes: RecipeContext | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
@@ -224,6 +230,36 @@ export abstract class KvHandle implements KeyValue, Recipes {
     })
   }
 
+  async mirror (options?: MirrorOptions): Promise<BytesMirror> { return await openBytesMirror(this.#mirrorHandle, options) }
+
+  get #mirrorHandle (): MirrorHandle {
+    return { namespace: this.namespace, signal: this.context.signal, sourceOf: prefix => this.#mirrorSource(prefix) }
+  }
+
+  #mirrorSource (prefix: Uint8Array): MirrorSource {
+    const { namespace, context: { clock, random, log } } = this
+    const [span, clusterId] = [toSpan({ prefix }), this.#presentGroup]
+    return {
+      clock, random, log, clusterId,
+      confirmations: this.#confirmations ??= new Confirmations(clock, clusterId, async () => await this.latestRevision()),
+      latestRevision: async signal => await this.latestRevision({ signal }),
+      pages: (consistency, signal) => KvHandle.pagesOf(this, { prefix, consistency, signal }),
+      firstChange: async (revision, signal) =>
+        await this.ask({ type: 'changes', span, position: { revision, skip: 0 }, waitMs: 0, maxBytes: 1 }, { signal }),
+      watch: (revision, ending, onPoll) => new KvWatch({
+        namespace, revision, clock, random, log, signals: [ending],
+        poll: async (position, signal, progress) => {
+          const complete = (): number => Math.max(position.revision, progress.quietBefore?.() ?? 0) - 1
+          onPoll(complete)
+          const query = { type: 'changes' as const, span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }
+          const answer = await this.ask(query, { signal, progress })
+          onPoll(complete)
+          return answer
+        }
+      })
+    }
+  }
+
   get leases (): KeptLeases { return this.#madeLeases ??= withSummary('Leases', [], leaseCalls(this)) }
 
   async lease (options?: LeaseOptions): Promise<Lease> {
@@ -286,7 +322,10 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   config (project: string, options?: ConfigOptions): Config { return new Config(this.recipes, project, options) }
   eventLog (name: string, options?: EventLogOptions): EventLog { return new EventLog(this.recipes, name, options) }
-  json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> { return jsonView(this.recipes, this, schema) }
+
+  json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> {
+    return jsonView(this.recipes, this, schema, async (options, prepare) => await openMirror(this.#mirrorHandle, options, prepare))
+  }
 
   /** The handle that revokes this handle's leases after its end. For a session, it is the handle that opened the session. */
   protected get base (): KvHandle { return this }

@@ -90,6 +90,8 @@ async function objectsOf (handle: Cluster | Client, name: string): Promise<Objec
     LeaseOperations: handle.leases,
     Lease: await handle.lease(LONG),
     Watch: await handle.watch({ prefix: 'a' }),
+    // The last release has no mirrors.
+    ...typeof handle.mirror === 'function' && { BytesMirror: await handle.mirror(), Mirror: await view.mirror() },
     LiveSubscription: await handle.subscribe('topic'),
     Lock: await handle.lock(name, LONG),
     Semaphore: handle.semaphore(name, 100),

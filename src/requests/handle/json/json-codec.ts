@@ -108,7 +108,12 @@ export class JsonCodec<T> {
   }
 
   async decode (bytes: Uint8Array, what: string, key?: Uint8Array): Promise<T> {
-    return (await namingKey(key, () => this.#check(parseJson(bytes, what), what))).value
+    return (await this.decodeSoon(bytes, what, key)).value
+  }
+
+  /** Like `decode`, but returns a promise only if the schema does. */
+  decodeSoon (bytes: Uint8Array, what: string, key?: Uint8Array): { value: T } | Promise<{ value: T }> {
+    return namingKey(key, () => this.#check(parseJson(bytes, what), what))
   }
 
   /** Returns a copy of `fields` in which the field `name` is parsed. If that fails, the copy has an `error`, and the field throws it. */

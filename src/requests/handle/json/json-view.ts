@@ -5,6 +5,7 @@ import { InvalidArgumentError } from '../../../errors.js'
 import { MAX_BATCH_OPERATIONS } from '../../../base/size-limits.js'
 import { encodeList, JsonCodec, whenReady } from './json-codec.js'
 import { jsonCron } from './json-cron.js'
+import { mirroredJson } from './json-mirror.js'
 import { withOrigin } from './json-origins.js'
 import { jsonQueue } from './json-queue.js'
 import { checkScan, encodeOperation, toRow, valueOf, withKeyFields } from './json-rows.js'
@@ -14,13 +15,15 @@ import { toKey } from '../kv-operations.js'
 import type {
   JsonBatchOperation, JsonLiveEvent, JsonLiveSubscription, JsonRow, JsonView, JsonWatch, JsonWatchEvent, StandardSchema
 } from '../../../recipes/json-types.js'
+import type { Mirror, MirrorOptions, PrepareValue } from '../../../recipes/mirror-types.js'
 import type { Recipes } from '../../../recipes/recipes.js'
 import type { BatchOperation, LiveEvent, LiveSubscription, Row, Watch, WatchEvent } from '../../../recipes/key-value.js'
 import type { RecipeContext } from '../../../recipes/shared/context.js'
 
 /** Returns the view of a handle in which values are JSON. */
 export function jsonView<T, Input> (
-  context: RecipeContext, recipes: Pick<Recipes, 'queue' | 'cron'>, schema: StandardSchema<Input, T> | undefined
+  context: RecipeContext, recipes: Pick<Recipes, 'queue' | 'cron'>, schema: StandardSchema<Input, T> | undefined,
+  openMirror: (options: MirrorOptions | undefined, prepare: PrepareValue<T>) => Promise<Mirror<T>>
 ): JsonView<T, Input> {
   const { kv } = context
   const codec = new JsonCodec(schema)
@@ -55,6 +58,7 @@ export function jsonView<T, Input> (
     },
     rows: options => toRows(codec, kv.rows(checkScan(options))),
     watch: async options => new ParsedWatch(codec, await kv.watch(options)),
+    mirror: async options => await openMirror(options, mirroredJson(codec)),
     publish: async (topic, data, options) =>
       await whenReady(codec.encode(data, `The message for topic "${topic}"`), async ({ text }) => await kv.publish(topic, text, options)),
     subscribe: async (topic, options) => new ParsedSubscription(codec, await kv.subscribe(topic, options)),
