@@ -1,7 +1,7 @@
 /** Mirrors on the handles of each kind of node. `test/requests/handle/mirror.test.ts` has their rules. */
 import { Readable } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
-import { ClosedError, NotAuthorizedError } from '../../src/index.js'
+import { ClosedError, NamespaceDeletedError, NotAuthorizedError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
 
@@ -14,6 +14,7 @@ describe.each(KINDS)('a mirror with %s', kind => {
     const cluster = await (await nodes.add(kind, 'a')).join(NS, { ...ALONE, admission: () => true })
     const outsider = await nodes.add(kind, 'b', { dataDir: undefined })
     const client = outsider.client(NS, { timeouts: { attempt: 500 } })
+    await cluster.setRole(outsider.peerId, 'none')
     await cluster.setRole(outsider.peerId, 'read', { prefix: 'flags/' })
     await cluster.set('flags/sale', 'false')
     // More than have a poll of their own.
@@ -39,7 +40,7 @@ describe.each(KINDS)('a mirror with %s', kind => {
     expect(() => own.size).toThrow(ClosedError)
   })
 
-  it('follows a namespace of a pool to its restored group', async () => {
+  it('works in a pool, and ends with its handle when the namespace is replaced', async () => {
     await using nodes = await Nodes.create()
     const pool = await (await nodes.add(kind, 'a')).pool('/raft/tenants', { replicas: 1, directory: ALONE })
     const tenant = await pool.open('anna')
@@ -49,6 +50,7 @@ describe.each(KINDS)('a mirror with %s', kind => {
     const mirror = await tenant.mirror(FLAGS)
     expect(mirror.size).toBe(2)
     await pool.restore('anna', { from: Readable.from(backup), replace: true })
-    await vi.waitFor(() => { expect([...mirror.keys()]).toEqual(['flags/plan']) }, WAIT)
+    await vi.waitFor(() => { expect(() => mirror.size).toThrow(NamespaceDeletedError) }, WAIT)
+    expect([...(await (await pool.open('anna')).mirror(FLAGS)).keys()]).toEqual(['flags/plan'])
   })
 })

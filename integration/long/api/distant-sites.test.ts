@@ -22,6 +22,7 @@ async function readAfterWrite (client: Client): Promise<number> {
     await client.get('sales', STALE)
     times.push(performance.now() - start)
   }
+  console.log(times)
   return times.sort((a, b) => a - b)[2]
 }
 
@@ -41,7 +42,7 @@ it.each(KINDS)('a client reads stale at the member of %s beside it, and not behi
     clients.push((await nodes.add(own, own, { dataDir: undefined, bootstrap })).client(NS))
   }
   for (const client of clients) {
-    expect(await readAfterWrite(client)).toBeLessThan(ROUND_TRIP_MS / 2)
+    expect(await readAfterWrite(client), `client ${clients.indexOf(client)}`).toBeLessThan(ROUND_TRIP_MS / 2)
     const { value } = await client.increment('sales')
     await client.barrier()
     expect(await client.getText('sales', STALE)).toBe(String(value))

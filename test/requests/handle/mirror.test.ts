@@ -1,5 +1,5 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ClosedError, InvalidArgumentError, InvalidValueError, TooLargeError } from '../../../src/errors.js'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ClosedError, InvalidArgumentError, InvalidValueError, TooLargeError, UnavailableError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/requests/handle/handle.js'
 import { World } from '../../recipes/support/world.js'
 import type { MirrorOptions, StandardSchema } from '../../../src/index.js'
@@ -23,7 +23,6 @@ const sent = (type: string): number => reader.sent.get(type) ?? 0
 const schemaOf = <T>(convert: (input: unknown) => T | Promise<T>): StandardSchema<unknown, T> => ({
   '~standard': {
     version: 1,
-    vendor: 'test',
     validate: input => {
       const output = convert(input)
       return output instanceof Promise ? output.then(value => ({ value })) : { value: output }
@@ -98,11 +97,10 @@ describe('a mirror', () => {
       await world.advance(700)
       expect(mirror.age).toBeLessThan(1_200)
     }
-    reader.failing = () => true
-    await set('other', '')
+    const cut = vi.spyOn(reader, 'latestRevision').mockRejectedValue(new UnavailableError('no majority'))
     await world.advance(20_000)
     expect([mirror.age > 19_000, mirror.size]).toEqual([true, 0])
-    reader.failing = () => false
+    cut.mockRestore()
     await world.until(() => mirror.age < 1_200)
   })
 

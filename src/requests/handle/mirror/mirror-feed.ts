@@ -22,7 +22,7 @@ const AFTER_REFUSAL = { minMs: 500, maxMs: 30_000 }
 /** Pause while a change is on its way to the mirror, or the member is behind the read index. */
 const WHILE_BEHIND = { minMs: 10, maxMs: 1_000 }
 /** TooLargeError is an InvalidArgumentError. */
-const REFUSALS = [NotAuthorizedError, EncryptionKeyError, InvalidArgumentError, NamespaceDeletedError, ForeignClusterError]
+const REFUSALS = [NotAuthorizedError, EncryptionKeyError, InvalidArgumentError, ForeignClusterError]
 
 type LoadConsistency = NonNullable<MirrorOptions['consistency']>
 
@@ -114,6 +114,7 @@ export class MirrorFeed<V> {
         await this.#watchWhile(this.rows, async until => await this.#keepConfirming(this.rows, until))
       } catch (error) {
         signal.throwIfAborted()
+        if (error instanceof NamespaceDeletedError) throw error
         const keepsRows = !isRefusal(error)
         if (!keepsRows) this.#drop(error)
         log('%s loads again: %s', name, messageOf(error))
