@@ -22,7 +22,6 @@ async function readAfterWrite (client: Client): Promise<number> {
     await client.get('sales', STALE)
     times.push(performance.now() - start)
   }
-  console.log(times)
   return times.sort((a, b) => a - b)[2]
 }
 
