@@ -136,6 +136,7 @@ describe('a running node', () => {
     await expect(cluster.waitForLeader(options)).rejects.toThrow(/"timeout" in the options of waitForLeader.*AbortSignal.timeout/)
     await expect(cluster.cron.list(options)).rejects.toThrow('"timeout" in the options of cron.list')
     await expect(cluster.barrier(options)).rejects.toThrow('"timeout" in the options of barrier')
+    await expect(cluster.json().mirror(options)).rejects.toThrow('"timeout" in the options of mirror')
     await expect(cluster.close(options)).rejects.toThrow('"timeout" in the options of close')
     await cluster.barrier({ signal: options.signal })
   })

@@ -14,6 +14,7 @@ import { DEFAULT_RESERVE } from '../../src/health/space/disk-gauge.js'
 import { DEFAULT_REPLICAS, resolvePoolOptions } from '../../src/addons/pool/options.js'
 import { TRACK_MS } from '../../src/requests/client/member-tracker.js'
 import { RESTART_WAIT_MS } from '../../src/requests/member/restart-wait.js'
+import { MIRROR_DEFAULTS } from '../../src/requests/handle/mirror/mirror.js'
 import { root } from './program.js'
 import { namesIn, numbersIn, page, rowsOf } from './tables.js'
 
@@ -77,6 +78,8 @@ describe('the numbers in the manual are those of the code', () => {
       diskReserve: [DEFAULT_RESERVE],
       grace: [Number(constantIn('src/node/stop/end-work.ts', 'GRACE_MS'))],
       maxAge: [Number(constantIn('src/requests/handle/kv-operations.ts', 'DEFAULT_MAX_AGE'))],
+      maxBytes: [MIRROR_DEFAULTS.maxBytes],
+      confirmEvery: [MIRROR_DEFAULTS.confirmMs],
       maxVoters: [join.maxVoters],
       minVoters: [join.minVoters],
       replaceAfter: [join.replaceMs],

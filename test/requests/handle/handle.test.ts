@@ -37,6 +37,7 @@ describe('a misspelled option', () => {
     ['scan', async () => await kv.scan(wrong)],
     ['rows', async () => await kv.rows(wrong).next()],
     ['watch', async () => await kv.watch(wrong)],
+    ['mirror', async () => await kv.mirror(wrong)],
     ['lease', async () => await kv.lease(wrong)],
     ['grant', async () => await kv.leases.grant(wrong)],
     ['keepAlive', async () => await kv.leases.keepAlive(1, wrong)],

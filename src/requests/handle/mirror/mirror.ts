@@ -11,8 +11,8 @@ import type { KeySpan } from '../../../machine/types.js'
 import type { Key } from '../../../recipes/key-value.js'
 import type { BytesMirror, Mirror, MirrorOptions, PrepareValue } from '../../../recipes/mirror-types.js'
 
-const MAX_BYTES = 64 << 20
-const CONFIRM_MS = 1_000
+export const MIRROR_DEFAULTS = { maxBytes: 64 << 20, confirmMs: 1_000 }
+const BYTES_RANGE = { min: 1, max: Number.MAX_SAFE_INTEGER, integer: true }
 const CONFIRM_RANGE = { min: 10, max: 24 * 3_600_000 }
 
 /** The handle on which a mirror is opened. */
@@ -25,7 +25,9 @@ export interface MirrorHandle {
 
 interface LoadedMirror<V> { readonly name: string, readonly span: KeySpan, readonly feed: MirrorFeed<V> }
 
-export async function openMirror<V> (handle: MirrorHandle, options: MirrorOptions | undefined, prepare: PrepareValue<V>): Promise<Mirror<V>> {
+export async function openMirror<V> (
+  handle: MirrorHandle, options: MirrorOptions | undefined, prepare: PrepareValue<V>
+): Promise<Mirror<V>> {
   return new KvMirror(await load(handle, prepare, options))
 }
 
@@ -36,8 +38,8 @@ export async function openBytesMirror (handle: MirrorHandle, options: MirrorOpti
 async function load<V> (handle: MirrorHandle, prepare: PrepareValue<V>, options: MirrorOptions = {}): Promise<LoadedMirror<V>> {
   checkOptions(options, ['prefix', 'maxBytes', 'confirmEvery', 'consistency', 'signal'], 'the options of mirror')
   const prefix = toKeyBytes(options.prefix === undefined ? '' : options.prefix, 'prefix')
-  const maxBytes = checkSize(options.maxBytes, MAX_BYTES, 'maxBytes', { min: 1, max: Number.MAX_SAFE_INTEGER, integer: true })
-  const confirmMs = checkDuration(options.confirmEvery, CONFIRM_MS, 'confirmEvery', CONFIRM_RANGE)
+  const maxBytes = checkSize(options.maxBytes, MIRROR_DEFAULTS.maxBytes, 'maxBytes', BYTES_RANGE)
+  const confirmMs = checkDuration(options.confirmEvery, MIRROR_DEFAULTS.confirmMs, 'confirmEvery', CONFIRM_RANGE)
   const consistency = checkOneOf(options.consistency, ['linearizable', 'stale'], 'linearizable', 'consistency')
   const name = `The mirror of ${prefix.byteLength === 0 ? 'all keys' : showKey(prefix)} in ${handle.namespace}`
   const feed = new MirrorFeed({ ...handle.sourceOf(prefix), name, maxBytes, confirmMs, prepare, signals: [options.signal, handle.signal] })
