@@ -29,7 +29,7 @@ export const layers = {
   'backup': { uses: ['raft', 'crypto', 'storage', 'machine', 'kv', 'recovery/lineage'], rooms: ['.', 'store'] },
   'recipes': {
     uses: ['kv/commands', 'machine', 'kv'],
-    rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.']
+    rooms: ['mirror-types.ts', 'key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.']
   },
   'api': {},
   'addons/pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },

@@ -27,6 +27,8 @@ import type { PeerId, PrivateKey } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
 
 const WAIT_MS = 10_000
+/** Waits grow by this many times the delay of the links, because the founding of a group takes dozens of round trips. */
+const DELAYS_PER_WAIT = 200
 /** A member whose request for a vote is refused gets ready only after ten seconds. */
 const READY_MS = 2 * WAIT_MS
 /** Longest delay of a link for which the preset `local` is the default, in ms. */
@@ -80,6 +82,7 @@ class Mesh implements TestMesh {
   readonly namespace: string
   readonly nodes: readonly Member[]
   readonly #network: Network
+  readonly #extraWaitMs: number
   readonly #preset: JoinOptions['preset']
   /** The peer ids of the nodes and clients. */
   readonly #peers = new Map<TestNode | Client, PeerId>()
@@ -92,6 +95,7 @@ class Mesh implements TestMesh {
   constructor (readonly directory: string, keys: readonly PrivateKey[], { namespace, node, delayMs }: ResolvedMeshOptions) {
     const { signal } = this.#closing
     const network = this.#network = new Network(delayMs)
+    this.#extraWaitMs = DELAYS_PER_WAIT * delayMs
     this.#preset = delayMs > LOCAL_DELAY_MS ? 'regional' : 'local'
     setMaxListeners(0, signal)
     this.namespace = namespace
@@ -133,7 +137,8 @@ class Mesh implements TestMesh {
       }))
       this.#joined.set(namespace, { options, founders, encryptionKey: own[0].encryptionKey })
       await this.leader({ namespace, signal: linked.signal })
-      await waitFor(`${namespace} is not ready`, { timeoutMs: READY_MS, signal: linked.signal }, () => checkReady(clusters))
+      const limits = { timeoutMs: READY_MS + this.#extraWaitMs, signal: linked.signal }
+      await waitFor(`${namespace} is not ready`, limits, () => checkReady(clusters))
       return clusters
     } catch (error) {
       if (clusters.length > 0) this.#joined.delete(namespace)
@@ -178,7 +183,8 @@ class Mesh implements TestMesh {
   async partition (...sides: ReadonlyArray<ReadonlyArray<TestNode | Client>>): Promise<void> {
     this.#closing.signal.throwIfAborted()
     if (sides.length === 0 || !sides.every(side => Array.isArray(side) && side.every((peer: TestNode | Client) => this.#peers.has(peer)))) {
-      throw new InvalidArgumentError('Each side of a partition must be an array of nodes and clients of this mesh, as in partition([mesh.at(0)])')
+      throw new InvalidArgumentError('Each side of a partition must be an array of nodes and clients of this mesh, ' +
+        'as in partition([mesh.at(0)])')
     }
     const named = sides.flat()
     const twice = named.find((node, i) => named.indexOf(node) !== i)
@@ -233,7 +239,7 @@ class Mesh implements TestMesh {
     checkOptions(options, ['namespace', 'timeout', 'signal'], `the options of ${method}`)
     const { namespace = this.namespace, timeout, signal } = options ?? {}
     this.#find(namespace)
-    const timeoutMs = checkNumber(timeout, WAIT_MS, 'timeout', { min: 0, max: Number.MAX_SAFE_INTEGER })
+    const timeoutMs = checkNumber(timeout, WAIT_MS + this.#extraWaitMs, 'timeout', { min: 0, max: Number.MAX_SAFE_INTEGER })
     await checkTimersRun()
     using linked = new LinkedSignal([signal, this.#closing.signal])
     return await task(namespace, { timeoutMs, signal: linked.signal })

@@ -8,7 +8,7 @@ import type { TestJoinOptions, TestMeshOptions, TestNodeOptions } from './types.
 
 /** A group has at most nine founders. */
 const MAX_NODES = 9
-/** More than half of any round trip on earth. With longer delays, the start of a mesh would time out. */
+/** More than half of any round trip on earth. */
 const MAX_DELAY_MS = 200
 const SET_BY_MESH = ['dataDir', 'listen', 'announce', 'bootstrap', 'mdns', 'privateKey', 'libp2p', 'signal']
 

@@ -38,7 +38,7 @@ export interface TestClientOptions extends ClientOptions {
 export interface TestWaitOptions extends AbortOptions {
   /** Default: the namespace of the mesh. */
   namespace?: string | undefined
-  /** How long to wait, in ms of real time. Default 10,000. */
+  /** How long to wait, in ms of real time. Default 10,000, plus 200 times the `delay` of the mesh. */
   timeout?: number | undefined
 }
 
