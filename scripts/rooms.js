@@ -29,7 +29,7 @@ export const layers = {
   'backup': { uses: ['raft', 'crypto', 'storage', 'machine', 'kv', 'recovery/lineage'], rooms: ['.', 'store'] },
   'recipes': {
     uses: ['kv/commands', 'machine', 'kv'],
-    rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.']
+    rooms: ['mirror-types.ts', 'key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.']
   },
   'api': {},
   'addons/pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },
@@ -41,7 +41,7 @@ export const layers = {
   },
   'requests/handle': {
     uses: ['wire', 'kv/commands', 'machine', 'kv', 'recipes', 'api', 'requests/protocol', 'access'],
-    rooms: ['kv-operations.ts', 'json', '.']
+    rooms: ['kv-operations.ts', 'json', 'mirror', '.']
   },
   'kv/leader': {},
   'kv/local': {},
