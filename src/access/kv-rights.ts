@@ -1,3 +1,5 @@
+import { hasPrefix } from '../base/bytes.js'
+import { RESERVATION_ROWS } from '../kv/commands/kv-types.js'
 import { decodeKvCommand, encodeKvCommand } from '../kv/index.js'
 import { leasesAttached } from '../kv/definitions/key-commands.js'
 import { tellUses } from '../kv/definitions/kv-command.js'
@@ -28,12 +30,17 @@ export function rightsForCommand (command: KvCommand): RequiredRight[] {
   return rights.needed
 }
 
+/** Returns the key whose rights apply to a row. The reservation of a key has the rights of that key. */
+function guardedKey (key: Uint8Array): Uint8Array {
+  return key.length > RESERVATION_ROWS.length && hasPrefix(key, RESERVATION_ROWS) ? key.subarray(RESERVATION_ROWS.length) : key
+}
+
 /** Collects the rights to what a command uses. */
 class Rights implements Uses {
   readonly needed: RequiredRight[] = []
 
-  reads (key: Uint8Array): void { this.needed.push({ role: 'read', key }) }
-  writes (key: Uint8Array): void { this.needed.push({ role: 'write', key }) }
+  reads (key: Uint8Array): void { this.needed.push({ role: 'read', key: guardedKey(key) }) }
+  writes (key: Uint8Array): void { this.needed.push({ role: 'write', key: guardedKey(key) }) }
   readsRange (span: KeySpan): void { this.needed.push({ role: 'read', span }) }
   deletesRange (span: KeySpan): void { this.needed.push({ role: 'write', span }) }
   /** With an empty prefix, the new key begins with a zero byte, and `toSpan` leaves such keys out. */

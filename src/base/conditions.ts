@@ -15,3 +15,8 @@ export function checkConditions (options: object | undefined, names: readonly st
       'If you mean no such condition, leave it out')
   }
 }
+
+/** Returns the conditions that are not undefined. It is for parsed input, in which undefined means that the user has left one out. */
+export function givenConditions<T extends object> (conditions: T): Partial<T> {
+  return Object.fromEntries(Object.entries(conditions).filter(([, wanted]) => wanted !== undefined)) as Partial<T>
+}

@@ -16,6 +16,7 @@ export interface Log extends WriteLine {
 /** A failure that no caller gets as an error, so that only the log can tell of it. */
 export interface Failure {
   readonly kind: 'handler' | 'ack' | 'listener' | 'group' | 'clock' | 'room' | 'blocked' | 'repetition' | 'stuck' | 'ended' | 'lock'
+    | 'dead'
   /** The queue, job, event or namespace. Repeated warnings are limited for each source. */
   readonly source: string
   readonly message: string

@@ -34,7 +34,7 @@ interface PackedError {
   readonly stack?: string
   readonly cause?: unknown
   readonly fields: object
-  /** The `key` of an InvalidValueError, which is not enumerable. */
+  /** The `key` of an InvalidValueError or an OutOfBoundsError, which is not enumerable. */
   readonly key?: string | undefined
 }
 
@@ -121,7 +121,7 @@ function packError (error: Error, inner: (item: unknown) => unknown): PackedErro
   // Errors of libraries may refer to sockets and the like.
   const fields = Object.entries(error).filter(([, item]) => ['string', 'number', 'boolean'].includes(typeof item))
   const { name, message, stack, cause } = error
-  const key = error instanceof errors.InvalidValueError ? error.key : undefined
+  const key = errors.hasKeyField(error) ? error.key : undefined
   const packed = { kind: kindOf(error), message, stack, key, fields: { name, ...Object.fromEntries(fields) } }
   return cause === undefined ? packed : { ...packed, cause: inner(cause) }
 }

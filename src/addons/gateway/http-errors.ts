@@ -1,8 +1,8 @@
 import { ZodError } from 'zod'
 import {
   BusyError, ClosedError, CompactedError, ConflictError, DiskFullError, InvalidArgumentError, LeaseNotFoundError, LockLostError,
-  MembershipError, messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, QuotaExceededError, RaftMeshError,
-  StorePermissionError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
+  MembershipError, messageOf, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotFoundError, OutOfBoundsError, QuotaExceededError,
+  RaftMeshError, StorePermissionError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../../errors.js'
 import { json } from './reply.js'
 import { hideSecrets } from '../../secrets.js'
@@ -32,6 +32,7 @@ const statuses: ReadonlyArray<readonly [new (...args: never[]) => Error, number]
   [LeaseNotFoundError, 404],
   [LockLostError, 409],
   [ConflictError, 409],
+  [OutOfBoundsError, 409],
   [MembershipError, 409],
   [CompactedError, 410],
   [NamespaceDeletedError, 410],

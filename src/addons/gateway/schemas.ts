@@ -102,6 +102,11 @@ export const readQuery = {
 export const queryNumber = (min: number, max: number = Number.MAX_SAFE_INTEGER): z.ZodType<number> => {
   return z.preprocess(fromText(parseNumber, FORMS.number), z.int().min(min).max(max))
 }
+/** The bounds of an increment. */
+export const boundsSchema = (integer: z.ZodType<number>): Record<'min' | 'max', z.ZodOptional<z.ZodType<number>>> => ({
+  min: integer.optional().describe('Refuse a decrease whose result would be below this'),
+  max: integer.optional().describe('Refuse an increase whose result would be above this')
+})
 /** A switch in a query, such as `true`, `yes` or `0`. */
 export const queryFlag = z.string().meta({ examples: ['true', 'false'] }).transform(fromText(parseSwitch, FORMS.switch)).pipe(z.boolean())
 

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { givenConditions } from '../../base/conditions.js'
 import { checkJsonShape } from '../../base/json-limits.js'
 import { JsonSource } from '../../base/json-source.js'
 import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
@@ -27,7 +28,8 @@ const setKey: Handler = async (client, { positionals: [, key = '', value = ''], 
 }
 
 const incrementKey: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
-  const { revision, value } = await client.increment(key, parsed.number('by'), { signal, ttl: parsed.number('ttl') })
+  const bounds = givenConditions({ min: parsed.number('min'), max: parsed.number('max') })
+  const { revision, value } = await client.increment(key, parsed.number('by'), { signal, ttl: parsed.number('ttl'), ...bounds })
   output.out(json ? toJson({ key, value, revision }) : String(value))
   return 0
 }
@@ -190,6 +192,8 @@ export const kvCommands = {
     summary: 'add to the integer in a key, and print the result',
     options: {
       by: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'the amount (default 1). Subtract with --by=-1' },
+      min: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'refuse a decrease whose result would be below N' },
+      max: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'refuse an increase whose result would be above N' },
       ttl: { type: 'string', value: 'MS', least: 1, help: 'delete the key after this time, unless it already has a ttl or a lease' },
       ...reach
     },

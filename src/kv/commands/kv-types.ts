@@ -49,7 +49,10 @@ export type TxnOp = KvOp | QueueOp
    */
   | { readonly type: 'delete-range', readonly from: Uint8Array, readonly to?: Uint8Array, readonly limit?: number }
   /** Adds `by` to the decimal integer in a key. `ttl` applies only if the key has neither a ttl nor a lease. */
-  | { readonly type: 'increment', readonly key: Uint8Array, readonly by: number, readonly ttl?: number }
+  | {
+    readonly type: 'increment', readonly key: Uint8Array, readonly by: number, readonly ttl?: number, readonly min?: number,
+    readonly max?: number
+  }
   /** A put with which the key keeps its lease or its expiry. */
   | { readonly type: 'replace', readonly key: Uint8Array, readonly value: Uint8Array }
   /** Reads the first `limit` rows of a range, as far as they fit into {@link MAX_TXN_READ}. */
@@ -60,7 +63,7 @@ export type TxnOp = KvOp | QueueOp
   /** Only merges set `ttl`. It excludes `lease`. */
   | { readonly type: 'append', readonly prefix: Uint8Array, readonly value: Uint8Array, readonly lease?: number, readonly ttl?: number }
 
-export type CompareTarget = 'version' | 'create' | 'mod' | 'lease'
+export type CompareTarget = 'version' | 'create' | 'mod' | 'lease' | 'counter'
 export type CompareRelation = '=' | '!=' | '<' | '>'
 /** A comparison with the state of a key. A missing key has 0 in all its numbers. */
 export type Compare =
@@ -325,7 +328,7 @@ export type RefusalReason =
   | 'unknown-command' | 'malformed'
   | 'no-such-lease' | 'no-such-session' | 'too-many-leases' | 'lease-full' | 'too-many-keys' | 'session-full' | 'answer-forgotten'
   | 'future-revision' | 'queue-full' | 'not-held' | 'too-large' | 'too-many-ranges' | 'too-many-own-leases'
-  | 'not-a-number' | 'overflow' | 'quota-exceeded'
+  | 'not-a-number' | 'overflow' | 'quota-exceeded' | 'out-of-bounds'
 
 /** The result of a command. */
 export type KvResult =
@@ -375,6 +378,8 @@ export const MAX_SESSION_BYTES = 8 * 1024 * 1024
 export const MAX_SESSION_SECRET = 32
 /** Maximum number of keys that ranges can delete, read and count in one command, and of ranges in it. */
 export const MAX_RANGE_DELETE = 10_000
+/** Prefix of the row that reserves a key for one update. The key follows it. */
+export const RESERVATION_ROWS = new TextEncoder().encode('\0reserved/')
 /** Prefix of the rows of cron jobs. Transactions on them have a priority under overload. */
 export const CRON_ROOT = '\0cron/'
 /** {@link CRON_ROOT} as bytes. */

@@ -12,7 +12,7 @@ export const LEAST_ROW = 7
 /** Maximum length of each list of a transaction. An appended key has the position of its operation in two bytes. */
 export const MAX_TXN_OPS = 0x1_0000
 
-const TARGETS = ['version', 'create', 'mod', 'lease', 'value'] as const
+const TARGETS = ['version', 'create', 'mod', 'lease', 'value', 'counter'] as const
 const RELATIONS = ['=', '!=', '<', '>'] as const
 
 export function writeClaim (out: Output, claim: Uint8Array): Output {
@@ -52,6 +52,7 @@ export function readRange (input: Input): Range {
 export function writeCompare (out: Output, compare: Compare): void {
   out.byte(TARGETS.indexOf(compare.target) * RELATIONS.length + RELATIONS.indexOf(compare.relation)).bytes(compare.key)
   if (compare.target === 'value') out.bytes(compare.operand)
+  else if (compare.target === 'counter') out.signed(compare.operand)
   else out.number(compare.operand)
 }
 
@@ -61,7 +62,7 @@ export function readCompare (input: Input): Compare {
   const relation = RELATIONS[kind % RELATIONS.length]
   if (target === undefined) throw input.fail(`comparison ${kind} is unknown`)
   const key = input.key()
-  if (target !== 'value') return { target, key, relation, operand: input.number() }
+  if (target !== 'value') return { target, key, relation, operand: target === 'counter' ? input.signed() : input.number() }
   if (relation !== '=') throw input.fail('a value can only be compared with =')
   return { target, key, relation, operand: input.bytes() }
 }

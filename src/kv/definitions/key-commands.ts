@@ -1,4 +1,5 @@
 import { isSteps, mayPauseAt } from '../../scheduling/steps.js'
+import { NEEDED_SETS } from '../../base/command-set.js'
 import { hasPrefix } from '../../base/bytes.js'
 import { PutCommand } from '../commands/applied-change.js'
 import { Input, Output } from '../commands/kv-bytes.js'
@@ -105,11 +106,15 @@ export function importsState (uses: Uses): void {
 }
 
 const opsOf = (txn: TxnCommand): readonly TxnOp[] => [...txn.then, ...txn.else]
-const setOf = (txn: TxnCommand): number => opsOf(txn).reduce((set, op) => Math.max(set, factOf(operationOf(op).set ?? 1, op)), 1)
 const needsTime = (op: TxnOp): boolean => factOf(operationOf(op).needsTime, op)
 const addWork = (work: number, op: TxnOp): number => work + factOf(operationOf(op).work, op)
 const workOf = (ops: readonly TxnOp[]): number => ops.reduce(addWork, 0)
 const isOfCron = (op: TxnOp): boolean => (op.type === 'put' || op.type === 'delete' || op.type === 'get') && hasPrefix(op.key, CRON_ROWS)
+
+function setOf (txn: TxnCommand): number {
+  const ofComparisons = txn.compare.some(({ target }) => target === 'counter') ? NEEDED_SETS.boundedCounters : 1
+  return opsOf(txn).reduce<number>((set, op) => Math.max(set, factOf(operationOf(op).set ?? 1, op)), ofComparisons)
+}
 
 function loadOfTxn (txn: TxnCommand, byteWork: number): Load {
   const work = 1 + txn.compare.length + Math.max(workOf(txn.then), workOf(txn.else))

@@ -4,7 +4,7 @@ import { MAX_RANGE_DELETE, MAX_TIME } from '../commands/kv-types.js'
 import { readName } from '../commands/queue-codec.js'
 import { readResult, resultTakesSpace, writeResult } from '../commands/result-codec.js'
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
-import { increment } from '../rules/increment.js'
+import { hasBounds, increment } from '../rules/increment.js'
 import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
 import { replace } from '../rules/replace.js'
 import { runDelete } from '../rules/write-row.js'
@@ -85,13 +85,20 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.append(op)
   },
   increment: {
+    set: op => hasBounds(op) ? NEEDED_SETS.boundedCounters : 1,
     needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.writes(key) },
-    write: (out, { key, by, ttl }) => {
-      out.byte(10).bytes(key).signed(by).flag(ttl !== undefined)
-      return ttl === undefined ? out : out.number(ttl)
+    write: (out, op) => {
+      const { key, by, ttl, min, max } = op
+      out.byte(hasBounds(op) ? 22 : 10).bytes(key).signed(by).flag(ttl !== undefined)
+      if (ttl !== undefined) out.number(ttl)
+      for (const bound of hasBounds(op) ? [min, max] : []) {
+        out.flag(bound !== undefined)
+        if (bound !== undefined) out.signed(bound)
+      }
+      return out
     },
-    read: { 10: input => ({ type: 'increment', key: input.key(), by: input.signed(), ...(input.flag() ? { ttl: readTtl(input) } : {}) }) },
+    read: { 10: readIncrement, 22: readBoundedIncrement },
     result: { write: (out, sum) => out.byte(10).signed(sum.value), read: { 10: input => ({ type: 'increment', value: input.signed() }) } },
     run: increment
   },
@@ -168,6 +175,17 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
 /** Returns the definition of an operation, or of the operation that has a result. */
 export function operationOf ({ type }: TxnOp | TxnOpResult): OperationDefinition<TxnOp, TxnOpResult> {
   return OPERATIONS[type] as OperationDefinition<TxnOp, TxnOpResult>
+}
+
+function readIncrement (input: Input): OpOf<'increment'> {
+  return { type: 'increment', key: input.key(), by: input.signed(), ...(input.flag() ? { ttl: readTtl(input) } : {}) }
+}
+
+function readBoundedIncrement (input: Input): OpOf<'increment'> {
+  const op = { ...readIncrement(input), ...(input.flag() ? { min: input.signed() } : {}), ...(input.flag() ? { max: input.signed() } : {}) }
+  // Without a bound, it would pass for an operation that older members know.
+  if (!hasBounds(op)) throw input.fail('an increment has neither min nor max')
+  return op
 }
 
 function readAck (input: Input): OpOf<'ack'> {

@@ -5,6 +5,7 @@ import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-t
 import { takeAppendedKey } from './appended-keys.js'
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
+import { counterOf } from './increment.js'
 import { QueueOperations } from './queue.js'
 import { deleteFound, putKey, runDelete } from './write-row.js'
 import type { Steps, Work } from '../../scheduling/steps.js'
@@ -41,7 +42,9 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
   let succeeded = true
   for (let i = 0; succeeded && i < txn.compare.length; i++) {
     if (mayPauseAt(i)) yield
-    succeeded = matches(view, txn.compare[i])
+    const holds = matches(view, txn.compare[i])
+    if (typeof holds === 'string') return { ok: false, reason: holds }
+    succeeded = holds
   }
   const run = new TxnRun(view, context)
   const results: TxnOpResult[] = []
@@ -88,11 +91,12 @@ function rowsOf (view: View, op: RangeOp, limit: number, context: CommandContext
   return goesOn ? [...before, ...read(AFTER_CLOCK_ROWS, to, limit - before.length)] : before
 }
 
-function matches (view: View, compare: Compare): boolean {
+function matches (view: View, compare: Compare): boolean | RefusalReason {
   const row = view.row(compare.key)
   if (compare.target === 'value') return row !== undefined && equalBytes(row.value, compare.operand)
   const numbers = { version: row?.version ?? 0, create: row?.createRevision ?? 0, mod: row?.modRevision ?? 0, lease: row?.lease ?? 0 }
-  const number = numbers[compare.target]
+  const number = compare.target === 'counter' ? counterOf(row) : numbers[compare.target]
+  if (number === undefined) return 'not-a-number'
   switch (compare.relation) {
     case '=': return number === compare.operand
     case '!=': return number !== compare.operand

@@ -7,6 +7,7 @@ import type { Clock } from '../../base/async/clock.js'
 /** The code of the warning for each kind of trouble. */
 const CODES = {
   handler: 'RAFTMESH_HANDLER_FAILED',
+  dead: 'RAFTMESH_DEAD_LETTER',
   ack: 'RAFTMESH_ACK_FAILED',
   listener: 'RAFTMESH_LISTENER_FAILED',
   group: 'RAFTMESH_GROUP_FAILED',

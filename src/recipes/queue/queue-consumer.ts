@@ -92,7 +92,8 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   const attemptsOf: HandlingInit['attemptsOf'] = item => expiriesOf(item) === 0
     ? item.attempts
     : taker.itemLimits(visibility / 4, signal).then(limits => Math.max(1, item.attempts - (limits?.maxExpiries ? expiriesOf(item) : 0)))
-  const init = { ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, attemptsOf, ending: signal }
+  const isDead = async (item: QueueItem): Promise<boolean> => await taker.isDead(item)
+  const init = { ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, attemptsOf, isDead, ending: signal }
   const work = new ConsumerItems(new ConsumerHandling(init))
   const cancelWarning = warnOfSlowEnd(context, signal, SLOW_END_MS, () => work.handlers === 0 ? undefined : {
     source: `queue ${queue.name}`,

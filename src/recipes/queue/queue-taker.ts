@@ -74,6 +74,18 @@ export class Taker {
     }
   }
 
+  /** Returns whether an item is a dead letter, and false if the group does not say so in time. */
+  async isDead ({ sequence }: QueueItem): Promise<boolean> {
+    using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
+    try {
+      const { rows } = await this.context.kv.scan({ key: this.#keys.item('dead', sequence), keysOnly: true, signal: linked.signal })
+      return rows.length > 0
+    } catch (error) {
+      this.context.log('the state of item %d of queue %s was not read: %s', sequence, this.queue, messageOf(error))
+      return false
+    }
+  }
+
   async #waitAndTake (wanted: Wanted, after: number, signal: AbortSignal): Promise<TakenItem[]> {
     const late = new Error('no item came')
     using waiting = new LinkedSignal([signal])

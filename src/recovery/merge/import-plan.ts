@@ -48,7 +48,7 @@ const DONE = 1
 const MORE = 0
 /** All rows are imported, and ids are left. They come last, because an item whose id is known would not be pushed. */
 const IDS = 2
-const LOCKS = /^\0(?:lock|sem|election|barrier\/all|merging)\//
+const LOCKS = /^\0(?:lock|sem|election|barrier\/all|merging|reserved)\//
 const QUEUE_ROW = /^\0queue\/([^\0]+)\/\0(.)/s
 const LOG_ROW = /^(\0log\/[^\0]+\0)(.)/s
 const CONFIG_HISTORY = /^\0config\/[^\0]+\0h/

@@ -7,7 +7,7 @@ import { singleUse } from '../../wire/command/single-use.js'
 import { checkNoOptions, checkNumber, checkOptions, checkSignal, toBytes, withOwnBytes } from '../../base/arguments.js'
 import {
   checkHeld, checkLease, checkWrite, deletedBy, encode, listedKey, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
-  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withIncrementedKey
+  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withCounterKey
 } from './kv-operations.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { checkCount, checkTopic } from '../../api/kv-limits.js'
@@ -149,7 +149,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
     // A batch may have a million operations elsewhere, and encoding them would block this member for seconds.
     const { maxOperations } = this.context
     if (maxOperations !== undefined && Array.isArray(operations)) checkCount('The batch', operations.length, 'operations', maxOperations)
-    return await this.#write('batch', toBatch(operations), options)
+    const command = toBatch(operations)
+    if (command.type !== 'txn') return await this.#write('batch', command, options)
+    return { revision: (await this.#transact('batch', command, options)).revision }
   }
 
   async txn (txn: Txn, options?: WriteOptions): Promise<TxnResult> {
@@ -388,7 +390,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     try {
       return readTxn((await this.propose(what, encode(command), options, command)).result, command)
     } catch (error) {
-      throw forCaller(withIncrementedKey(error, command), options)
+      throw forCaller(withCounterKey(error, command), options)
     }
   }
 
@@ -402,7 +404,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     try {
       return readTxn(result, command)
     } catch (error) {
-      throw withIncrementedKey(error, command)
+      throw withCounterKey(error, command)
     }
   }
 }

@@ -1,16 +1,17 @@
 import { isUtf8 } from 'node:buffer'
 import { toString } from 'uint8arrays/to-string'
-import { ConflictError, InvalidArgumentError, InvalidValueError, withKey } from '../../errors.js'
+import { ConflictError, InvalidArgumentError, InvalidValueError, OutOfBoundsError, withKey } from '../../errors.js'
 import {
   checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toKeyBytes, viewBytes
 } from '../../base/arguments.js'
 import { encodeKvCommand } from '../../kv/definitions/kv-command.js'
 import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../../kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
+import { hasBounds } from '../../kv/rules/increment.js'
 import { checkConditions } from '../../base/conditions.js'
 import { checkList } from '../../base/list-limits.js'
 import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
-import { readResultOf, unreadableResult } from '../protocol/kv-results.js'
+import { outOfBounds, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { keyAfter } from '../../base/bytes.js'
 import { toSpan } from '../protocol/spans.js'
 import { systemClock } from '../../base/async/clock.js'
@@ -22,7 +23,7 @@ import type {
 } from '../../api/api.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { RequiredFreshness } from '../protocol/queries.js'
-import type { Compare, KvCommand, KvOp, KvRow, TxnCommand, TxnOp, TxnOpResult } from '../../kv/commands/kv-types.js'
+import type { Compare, KvCommand, KvOp, KvRow, OpOf, TxnCommand, TxnOp, TxnOpResult } from '../../kv/commands/kv-types.js'
 import type { KeySpan } from '../../machine/types.js'
 
 /** Default number of rows in one page. */
@@ -35,9 +36,11 @@ const DEFAULT_TTL = 10_000
 /** Longest timeout of a barrier, in ms. */
 const MAX_BARRIER = 24 * 60 * 60_000
 const MAX_INDEX = Number.MAX_SAFE_INTEGER
+const ANY_INTEGER = { min: -MAX_INDEX, max: MAX_INDEX, integer: true }
 const rangeKeys = ['key', 'prefix', 'from', 'to']
 const writeKeys = ['signal', 'forward', 'peer']
 const versionKeys = ['version']
+const boundKeys = ['min', 'max'] as const
 const setKeys = ['version', 'lease', 'ttl', ...writeKeys]
 const readKeys = ['consistency', 'maxAge', 'barrier', 'peer', 'signal']
 /** Freshness of reads without options. Most reads have none, so they share this object. */
@@ -79,16 +82,28 @@ export function toSet (key: unknown, value: unknown, options: SetOptions = {}): 
   return version === undefined ? put : ifVersion(put, version)
 }
 
-/** Gives the error of a refused increment its key. The group does not tell which one of several keys it has refused. */
-export function withIncrementedKey (error: unknown, command: TxnCommand): unknown {
-  if (!(error instanceof InvalidValueError)) return error
-  const keys = new Set([...command.then, ...command.else].flatMap(op => op.type === 'increment' ? textOfKey(op.key) : []))
-  return keys.size === 1 ? withKey(error, [...keys][0]) : error
+/** Gives the error about a counter its key. The group does not tell which one of several keys it has refused. */
+export function withCounterKey (error: unknown, command: TxnCommand): unknown {
+  const increments = [...command.then, ...command.else].filter(op => op.type === 'increment')
+  if (error instanceof InvalidValueError) {
+    return withKey(error, onlyKey([...increments, ...command.compare.filter(({ target }) => target === 'counter')]))
+  }
+  if (!(error instanceof OutOfBoundsError)) return error
+  const bounded = increments.filter(hasBounds)
+  if (bounded.length !== 1) return withKey(error, onlyKey(bounded))
+  const [{ key, by, min, max }] = bounded
+  const passed = by < 0 ? `fall below the min of ${min}` : `rise above the max of ${max}`
+  return withKey(outOfBounds(`Cannot add ${by} to ${showKey(key)}, because it would ${passed}`), textOfKey(key))
+}
+
+function onlyKey (parts: ReadonlyArray<{ readonly key: Uint8Array }>): string | undefined {
+  const keys = new Set(parts.map(({ key }) => textOfKey(key)))
+  return keys.size === 1 ? [...keys][0] : undefined
 }
 
 export function toIncrement (key: unknown, by: unknown, options: IncrementOptions = {}): TxnCommand {
-  checkOptions(options, ['ttl', ...writeKeys], 'the options of increment')
-  return { type: 'txn', compare: [], then: [increment(key, by, options.ttl)], else: [] }
+  checkOptions(options, ['ttl', ...boundKeys, ...writeKeys], 'the options of increment')
+  return { type: 'txn', compare: [], then: [increment(key, by, options, 'increment')], else: [] }
 }
 
 /** Returns a transaction even if nothing is compared, because its result tells whether the key existed. */
@@ -105,14 +120,17 @@ export function toDeleteRange (options: DeleteRangeOptions = {}): TxnCommand {
   return { type: 'txn', compare: [], then: [deleteRange(options, 'deleteRange')], else: [] }
 }
 
+/** Returns a transaction if the batch has an increment, because the command `batch` has only puts and deletes. */
 export function toBatch (operations: unknown): KvCommand {
   if (!Array.isArray(operations) || operations.length === 0) {
     throw new InvalidArgumentError(`batch needs a non-empty array of operations, got ${describe(operations)}`)
   }
   checkList(operations, MAX_BATCH_OPERATIONS, 'The batch')
-  const kinds = (i: number): string => `Operation ${i} of a batch must be of type "set" or "delete"`
+  const kinds = (i: number): string => `Operation ${i} of a batch must be of type "set", "delete" or "increment"`
   const ops = operations.map((operation: BatchOperation | undefined, i) => batchOp(operation, `operation ${i}`, kinds(i)))
-  return { type: 'batch', ops }
+  if (ops.every(op => op.type !== 'increment')) return { type: 'batch', ops }
+  checkList(ops, MAX_TXN_OPS, 'A batch with an increment')
+  return { type: 'txn', compare: [], then: ops, else: [] }
 }
 
 export function toTxn (txn: Txn, clock: Clock = systemClock): TxnCommand {
@@ -151,7 +169,7 @@ export function deletedBy ({ results: [result] }: TxnResult): number {
 }
 
 export function toCompact (revision: unknown): KvCommand {
-  return { type: 'compact', revision: index(revision, 'revision') }
+  return { type: 'compact', revision: integer(revision, 'revision') }
 }
 
 export function toGrant (ttl: unknown): KvCommand & { type: 'grant' } {
@@ -244,14 +262,18 @@ function ifVersion (op: KvOp, version: unknown): TxnCommand {
   const { key } = op
   return {
     type: 'txn',
-    compare: [{ target: 'version', key, relation: '=', operand: index(version, 'version') }],
+    compare: [{ target: 'version', key, relation: '=', operand: integer(version, 'version') }],
     then: [op],
     // Without the value, because the results of many writes must fit into one response.
     else: [{ type: 'get', key, withoutValue: true }]
   }
 }
 
-function batchOp (operation: BatchOperation | undefined, what: string, kinds: string): KvOp {
+function batchOp (operation: BatchOperation | undefined, what: string, kinds: string): KvOp | OpOf<'increment'> {
+  if (operation?.type === 'increment') {
+    checkOptions(operation, ['type', 'key', 'by', 'ttl', ...boundKeys], what)
+    return increment(operation.key, operation.by, operation, what)
+  }
   const type: unknown = operation?.type
   if (operation === undefined || (type !== 'set' && type !== 'delete')) throw new InvalidArgumentError(`${kinds}, got ${describe(type)}`)
   checkOptions(operation, type === 'set' ? ['type', 'key', 'value', 'lease', 'ttl'] : ['type', 'key'], what)
@@ -286,9 +308,6 @@ function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
     case 'get':
       checkOptions(op, ['type', 'key'], what)
       return { type: 'get', key: toKey(op.key) }
-    case 'increment':
-      checkOptions(op, ['type', 'key', 'by', 'ttl'], what)
-      return increment(op.key, op.by, op.ttl)
     case 'scan': {
       checkOptions(op, ['type', ...rangeKeys, 'limit', 'keysOnly'], what)
       const withoutValues = checkBoolean(op.keysOnly, false, `keysOnly of ${what}`)
@@ -336,12 +355,17 @@ function limitOf (limit: unknown): { limit?: number } {
   return limit === undefined ? {} : { limit: checkNumber(limit, 0, 'limit', { min: 1, max: MAX_RANGE_DELETE, integer: true }) }
 }
 
-function increment (key: unknown, by: unknown, ttl: unknown): TxnOp {
-  const amount = checkNumber(by, 1, 'The amount of an increment', { min: -MAX_INDEX, max: MAX_INDEX, integer: true })
-  return { type: 'increment', key: toKey(key), by: amount, ...ttlOf(ttl) }
+function increment (key: unknown, by: unknown, options: Pick<IncrementOptions, 'ttl' | 'min' | 'max'>, what: string): OpOf<'increment'> {
+  const amount = checkNumber(by, 1, 'The amount of an increment', ANY_INTEGER)
+  checkConditions(options, boundKeys, what)
+  const bounds: { min?: number, max?: number } = {}
+  for (const name of boundKeys) if (name in options) bounds[name] = integer(options[name], `${name} of ${what}`, -MAX_INDEX)
+  const { min = -Infinity, max = Infinity } = bounds
+  if (min > max) throw new InvalidArgumentError(`min of ${what} is ${min}, which is above its max of ${max}: correct one of them`)
+  return { type: 'increment', key: toKey(key), by: amount, ...ttlOf(options.ttl), ...bounds }
 }
 
-const targets = { version: 'version', createRevision: 'create', modRevision: 'mod', lease: 'lease' } as const
+const targets = { version: 'version', createRevision: 'create', modRevision: 'mod', lease: 'lease', counter: 'counter' } as const
 const comparedKeys = ['exists', 'value', ...Object.keys(targets)]
 const relations = { is: '=', not: '!=', above: '>', below: '<' } as const
 
@@ -355,7 +379,8 @@ function compares (comparison: Comparison, what: string): Compare[] {
   for (const [name, target] of Object.entries(targets)) {
     const condition = comparison[name as keyof typeof targets]
     if (condition !== undefined) {
-      for (const [relation, operand] of conditions(condition, `${name} of ${what}`)) found.push({ target, key, relation, operand })
+      const least = target === 'counter' ? -MAX_INDEX : 0
+      for (const [relation, operand] of conditions(condition, `${name} of ${what}`, least)) found.push({ target, key, relation, operand })
     }
   }
   if (comparison.value !== undefined) {
@@ -363,19 +388,19 @@ function compares (comparison: Comparison, what: string): Compare[] {
   }
   // An empty comparison always holds, which is never what the caller means.
   if (found.length === 0) {
-    throw new InvalidArgumentError(`${what} compares nothing: give exists, version, createRevision, modRevision, lease or value`)
+    throw new InvalidArgumentError(`${what} compares nothing: give exists, version, createRevision, modRevision, lease, counter or value`)
   }
   checkConditions(comparison, comparedKeys, what)
   return found
 }
 
-function conditions (condition: Condition, what: string): Array<['=' | '!=' | '>' | '<', number]> {
+function conditions (condition: Condition, what: string, least: number): Array<['=' | '!=' | '>' | '<', number]> {
   if (typeof condition !== 'number' && typeof condition !== 'object') {
     throw new InvalidArgumentError(`${what} must be a number, or limits such as { above: 0 }, got ${describe(condition)}`)
   }
   const bounds = typeof condition === 'number' ? { is: condition } : condition
   checkOptions(bounds, Object.keys(relations), what)
-  return Object.entries(bounds).map(([name, operand]) => [relations[name as keyof typeof relations], index(operand, what)])
+  return Object.entries(bounds).map(([name, operand]) => [relations[name as keyof typeof relations], integer(operand, what, least)])
 }
 
 function readOp (result: TxnOpResult, op: TxnOp): TxnOperationResult {
@@ -394,9 +419,9 @@ function readOp (result: TxnOpResult, op: TxnOp): TxnOperationResult {
 /** Copies a row of the state machine, because the caller may write into its buffers. */
 export function copyOfRow (row: KvRow): KvRow { return { ...row, key: new Uint8Array(row.key), value: new Uint8Array(row.value) } }
 
-function index (value: unknown, what: string): number {
+function integer (value: unknown, what: string, min = 0): number {
   if (value === undefined) throw new InvalidArgumentError(`${what} must be given`)
-  return checkNumber(value, 0, what, { min: 0, max: MAX_INDEX, integer: true })
+  return checkNumber(value, 0, what, { ...ANY_INTEGER, min })
 }
 
 function leaseOf (lease: unknown): { lease?: number } { return lease === undefined || lease === 0 ? {} : { lease: checkLease(lease) } }

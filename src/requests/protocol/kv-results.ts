@@ -1,5 +1,5 @@
 import {
-  BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, programCause, quotaExceeded,
+  BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, OutOfBoundsError, programCause, quotaExceeded,
   SessionExpiredError, TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
 import { decodeBundle } from '../../kv/commands/bundle.js'
@@ -25,10 +25,11 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
     'set a limit, and repeat it until none are left'),
   'too-many-ranges': () => new TooLargeError(`The transaction has more than ${MAX_TXN_RANGES} ranges: ` +
     'split it, or name the keys one by one'),
-  'not-a-number': () => new InvalidValueError('Cannot increment a key whose value is not a decimal integer such as "42" or "-7": ' +
-    'nothing was written. Set the key to a number, or delete it'),
+  'not-a-number': () => new InvalidValueError('Cannot increment a key whose value is not a decimal integer such as "42" or "-7", ' +
+    'or compare it as a counter: nothing was written. Set the key to a number, or delete it'),
   overflow: () => new InvalidValueError(`Cannot increment a key beyond ±${Number.MAX_SAFE_INTEGER}: ` +
     'nothing was written. Set the key to a smaller number'),
+  'out-of-bounds': () => outOfBounds('An increment would pass its min or max'),
   'quota-exceeded': () => quotaExceeded('delete data, or have an admin raise the quota'),
   'too-large': () => new TooLargeError('The transaction reads more than fits into one response, or acknowledges ' +
     'more bytes of items than queues can keep in one step: do less at a time'),
@@ -38,6 +39,10 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
   'future-revision': () => new InvalidArgumentError('There is no such revision yet: compact only up to the latest one'),
   'queue-full': () => new BusyError('The queue is full: wait until items are acknowledged, or discard dead letters'),
   'not-held': () => new LockLostError('The caller does not hold it (any more): somebody else may have it')
+}
+
+export function outOfBounds (what: string): OutOfBoundsError {
+  return new OutOfBoundsError(`${what}: nothing was written. Use a smaller amount, or try again when the counter has changed`)
 }
 
 /**

@@ -7,16 +7,16 @@ import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
 import {
-  bytesSchema, checkOpenKey, durationSchema, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields, toRowJson,
-  writtenSchema
+  boundsSchema, bytesSchema, checkOpenKey, durationSchema, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields,
+  toRowJson, writtenSchema
 } from '../schemas.js'
+import { givenConditions } from '../../../base/conditions.js'
 import { showKey } from '../../../api/validate.js'
 import { unreadableResult } from '../../../requests/protocol/kv-results.js'
 import { json, Reply } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Preconditions } from '../preconditions.js'
-import type { Client, Comparison, Incremented, Row, TxnOperation, TxnResult } from '../../../api/api.js'
-import type { Duration } from '../../../base/values.js'
+import type { Client, Comparison, Incremented, IncrementOptions, Row, TxnOperation, TxnResult } from '../../../api/api.js'
 import type { RequestHead } from '../exchange.js'
 import type { ReplyHeaders } from '../reply.js'
 
@@ -65,11 +65,11 @@ async function writeIf (
   }
 }
 
-async function increment (call: NamespaceCall, by: number, ttl: Duration | undefined): Promise<Incremented> {
+async function increment (call: NamespaceCall, by: number, options: Pick<IncrementOptions, 'ttl' | 'min' | 'max'>): Promise<Incremented> {
   const key = keyOf(call)
   const conditions = preconditionsOf(call.request)
-  if (isUnconditional(conditions)) return await call.client.increment(key, by, { ttl, signal: call.signal })
-  const { revision, results: [result] } = await writeIf(call, conditions, key, { type: 'increment', key, by, ttl })
+  if (isUnconditional(conditions)) return await call.client.increment(key, by, { ...options, signal: call.signal })
+  const { revision, results: [result] } = await writeIf(call, conditions, key, { type: 'increment', key, by, ...options })
   if (result?.type !== 'increment') throw unreadableResult('it has no number')
   return { revision, value: result.value }
 }
@@ -127,15 +127,18 @@ export const kvEndpoints: readonly Endpoint[] = [
     summary: 'Add to the integer in a key, atomically. A missing key counts as 0',
     query: z.strictObject({
       increment: queryNumber(-Number.MAX_SAFE_INTEGER).describe('The amount, which may be negative'),
+      ...boundsSchema(queryNumber(-Number.MAX_SAFE_INTEGER)),
       ttl: ttl.describe('Delete the key after this time, unless it already has a ttl or a lease')
     }),
     headers: writeConditions,
     answers: {
       200: { description: 'The key is written', body: writtenSchema.extend({ value: z.int().describe('The new number') }) },
+      409: { description: 'The result would pass min or max (OutOfBoundsError). Nothing was written' },
       412: conflict
     },
     handle: async call => {
-      const done = await increment(call, call.query.increment, call.query.ttl)
+      const { increment: by, ttl, min, max } = call.query
+      const done = await increment(call, by, { ttl, ...givenConditions({ min, max }) })
       return json(done, 200, { etag: etagOf(done.revision) })
     }
   }),

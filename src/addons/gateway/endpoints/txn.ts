@@ -2,10 +2,12 @@ import { z } from 'zod'
 import { namespaceEndpoint } from '../endpoint.js'
 import { BODY_SHAPE } from '../body.js'
 import { holderOptions, namesGroup } from '../holders.js'
+import { givenConditions } from '../../../base/conditions.js'
 import { writeForHolder } from '../../../requests/handle/outside-holders.js'
 import { newItemSchema, pushedSchema, toNewItem } from '../queue-schemas.js'
 import {
-  bytesSchema, checkOpenKey, durationSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
+  boundsSchema, bytesSchema, checkOpenKey, durationSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson,
+  writtenSchema
 } from '../schemas.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { JsonShape } from '../../../base/json-limits.js'
@@ -13,10 +15,8 @@ import type { Comparison, TxnOperation, TxnOperationResult, TxnResult } from '..
 
 const key = bytesSchema('key', 'The key')
 const ttl = durationSchema(z.int().min(1)).optional()
-const condition = z.union([
-  z.int().min(0),
-  z.strictObject({ is: z.int(), not: z.int(), above: z.int(), below: z.int() }).partial()
-]).optional().describe('An exact number, or limits for it')
+const limits = z.strictObject({ is: z.int(), not: z.int(), above: z.int(), below: z.int() }).partial()
+const condition = z.union([z.int().min(0), limits]).optional().describe('An exact number, or limits for it')
 
 const comparison = z.strictObject({
   ...key,
@@ -25,6 +25,7 @@ const comparison = z.strictObject({
   createRevision: condition,
   modRevision: condition,
   lease: condition,
+  counter: z.union([z.int(), limits]).optional().describe('The integer in the key, or limits for it. A missing key counts as 0'),
   ...bytesSchema('value', 'The value that the key must have')
 })
 
@@ -33,7 +34,7 @@ const operation = z.discriminatedUnion('type', [
     type: z.literal('set'), ...key, ...bytesSchema('value', 'The value'), lease: z.int().optional(), ttl,
     keepTtl: z.boolean().optional().describe('The key keeps its ttl or its lease')
   }),
-  z.strictObject({ type: z.literal('increment'), ...key, by: z.int().optional(), ttl }),
+  z.strictObject({ type: z.literal('increment'), ...key, by: z.int().optional(), ttl, ...boundsSchema(z.int()) }),
   z.strictObject({
     type: z.literal('scan'), ...bytesSchema('prefix', 'Read keys that begin with this'), limit: z.int().optional(),
     keysOnly: z.boolean().optional()
@@ -74,8 +75,8 @@ const result = z.object({
   ...bytesSchema('key', 'Key that was appended')
 })
 
-/** Number of JSON values in the largest comparison (24) and in the largest operation of both branches (7 each). */
-const VALUES_PER_ITEM = 38
+/** Number of JSON values in the largest comparison (29) and in the largest operation of both branches (7 each). */
+const VALUES_PER_ITEM = 43
 
 /** Returns the limits for the JSON of a transaction whose lists may have `batch` items each. */
 export function txnShape (batch: number): JsonShape {
@@ -83,12 +84,9 @@ export function txnShape (batch: number): JsonShape {
 }
 
 function toComparison (given: z.output<typeof comparison>): Comparison {
-  const { exists, version, createRevision, modRevision, lease } = given
+  const { exists, version, createRevision, modRevision, lease, counter } = given
   const value = optionalBytes(given, 'value')
-  // Only the given conditions, because an undefined one is refused.
-  const all = { exists, version, createRevision, modRevision, lease, value }
-  const conditions = Object.fromEntries(Object.entries(all).filter(([, wanted]) => wanted !== undefined))
-  return { key: openKey(given, 'key'), ...conditions }
+  return { key: openKey(given, 'key'), ...givenConditions({ exists, version, createRevision, modRevision, lease, counter, value }) }
 }
 
 type Given = z.output<typeof operation>
@@ -98,7 +96,7 @@ const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given,
   set: op => ({
     type: 'set', key: openKey(op, 'key'), value: requiredBytes(op, 'value'), lease: op.lease, ttl: op.ttl, keepTtl: op.keepTtl
   }),
-  increment: op => ({ type: 'increment', key: openKey(op, 'key'), by: op.by, ttl: op.ttl }),
+  increment: op => ({ type: 'increment', key: openKey(op, 'key'), by: op.by, ttl: op.ttl, ...givenConditions({ min: op.min, max: op.max }) }),
   scan: op => ({ type: 'scan', prefix: openKey(op, 'prefix'), limit: op.limit, keysOnly: op.keysOnly }),
   count: op => ({ type: 'count', prefix: openKey(op, 'prefix'), limit: op.limit }),
   push: op => ({ type: 'push', queue: op.queue, ...toNewItem(op) }),
@@ -177,7 +175,7 @@ export const txnEndpoints: readonly Endpoint[] = [
           results: z.array(result).describe('One for each operation that was executed')
         })
       },
-      409: { description: 'An item to acknowledge is not held any more. Nothing was written' }
+      409: { description: 'An item to acknowledge is not held any more, or an increment would pass a bound. Nothing was written' }
     },
     handle: async call => {
       const { body } = call

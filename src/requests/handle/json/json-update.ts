@@ -6,6 +6,7 @@ import { forCaller } from '../../../base/caller-stack.js'
 import { ConflictError, MembershipError } from '../../../errors.js'
 import { showKey } from '../../../api/validate.js'
 import { checkFunction } from './json-codec.js'
+import { Reservation } from './reservation.js'
 import { UpdateTurn } from './update-turn.js'
 import { checkLease } from '../kv-operations.js'
 import { RecentRefusals } from '../../../recipes/shared/newer-command.js'
@@ -33,7 +34,7 @@ export async function updateJson<T> (
 ): Promise<T> {
   checkFunction(change, 'The second argument of update')
   checkOptions(options, ['maxAttempts', 'lease', 'ttl', 'forward', 'peer', 'signal'], 'the options of update')
-  const { kv, clock, random } = context
+  const { clock, random } = context
   const { signal, forward, peer, ttl } = options
   const maxAttempts = checkInteger(options.maxAttempts ?? DEFAULT_ATTEMPTS, 1, MAX_ATTEMPTS, 'maxAttempts')
   const lease = options.lease === undefined ? undefined : checkLease(options.lease)
@@ -45,16 +46,21 @@ export async function updateJson<T> (
   }
   using linked = new LinkedSignal([signal, context.signal])
   using turn = new UpdateTurn(context, key, linked.signal)
+  using reservation = new Reservation(context, key, { signal, forward, peer })
   try {
-    for (;;) {
-      const row = await turn.read({ signal, peer })
+    for (let losses = 0; ; await pause(clock, backoffMs(losses++, CONTENTION, random), linked.signal)) {
+      const keptMs = await turn.begin({ signal })
+      const reserved = reservation.isWanted ? await reservation.take(keptMs) : undefined
+      if (reserved === 'busy') {
+        turn.pass()
+        continue
+      }
+      const row = reserved === undefined ? await turn.read({ signal, peer }) : reserved.row
       linked.signal.throwIfAborted()
       const { text, value } = await turn.compute(raceSignal(compute(row), linked.signal))
-      const write = async (lifetime: Lifetime): Promise<TxnResult> => await kv.txn({
+      const write = async (lifetime: Lifetime): Promise<TxnResult> => await reservation.write(
         // Not the version: it begins at 1 again when the key is deleted and created anew.
-        compare: [{ key, modRevision: row?.modRevision ?? 0 }],
-        then: [{ type: 'set', key, value: text, ...lifetime }]
-      }, { signal, forward, peer })
+        { key, modRevision: row?.modRevision ?? 0 }, { type: 'set', key, value: text, ...lifetime }, turn.attempts === maxAttempts)
       const isKept = row !== undefined && ttl === undefined && lease === undefined
       const { succeeded } = await (isKept ? keepLifetime(context, row, { signal, peer }, write) : write({ ttl, lease }))
       turn.end()
@@ -63,7 +69,6 @@ export async function updateJson<T> (
         throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +
           'nothing was written; try again later, or raise maxAttempts')
       }
-      await pause(clock, backoffMs(turn.attempts - 1, CONTENTION, random), linked.signal)
     }
   } catch (error) {
     // The errors of requests have the caller's line already, and those of the callback stay as they are.

@@ -40,19 +40,23 @@ export class UpdateTurn implements Disposable {
 
   constructor (private readonly context: RecipeContext, private readonly key: Uint8Array, private readonly signal: AbortSignal) {}
 
-  /** Number of attempts that have begun. */
+  /** Number of calls of the callback. */
   get attempts (): number { return this.#attempts }
 
-  /** Begins an attempt: waits for the turn, and reads the key. */
-  async read (options: Pick<ReadOptions, 'signal' | 'peer'>): Promise<Row | undefined> {
-    const { clock, kv } = this.context
+  /** Waits for the turn. Returns the ms for which the next attempt may keep others waiting. */
+  async begin (options: Pick<ReadOptions, 'signal'>): Promise<number> {
+    const { clock } = this.context
     await this.#wait().catch(rethrowFor(options))
-    const keptMs = ++this.#attempts > PATIENT_ATTEMPTS ? 0 : Math.min(2 * this.#neededMs, KEPT_MS.most)
+    const keptMs = Math.max(KEPT_MS.least, this.#attempts >= PATIENT_ATTEMPTS ? 0 : Math.min(2 * this.#neededMs, KEPT_MS.most))
     this.#startedAt = clock.now()
-    this.#timer = clock.setTimer(Math.max(KEPT_MS.least, keptMs), () => { this.#pass() })
+    this.#timer = clock.setTimer(keptMs, () => { this.pass() })
+    return keptMs
+  }
+
+  async read (options: Pick<ReadOptions, 'signal' | 'peer'>): Promise<Row | undefined> {
     const start = ++starts
     try {
-      return (await kv.read(this.key, options)).row
+      return (await this.context.kv.read(this.key, options)).row
     } catch (error) {
       if (isTransient(error) && !this.signal.aborted && options.peer === undefined) this.#notes.failedRead = { start, error }
       throw error
@@ -61,7 +65,7 @@ export class UpdateTurn implements Disposable {
 
   /** Waits for the result of the callback. While callbacks throw, they run side by side, because they write nothing. */
   async compute<T> (result: Promise<T>): Promise<T> {
-    if (this.#attempts === 1 && this.#notes.isRefusing === true) this.#pass()
+    if (++this.#attempts === 1 && this.#notes.isRefusing === true) this.pass()
     try {
       const computed = await result
       this.#notes.isRefusing = false
@@ -75,12 +79,13 @@ export class UpdateTurn implements Disposable {
   /** Ends an attempt. */
   end (): void {
     this.#neededMs = this.context.clock.now() - this.#startedAt
-    this.#pass()
+    this.pass()
   }
 
-  [Symbol.dispose] (): void { this.#pass() }
+  [Symbol.dispose] (): void { this.pass() }
 
-  #pass (): void {
+  /** Lets the next update of this handle begin. */
+  pass (): void {
     this.#timer?.cancel()
     this.#endTurn?.()
     this.#endTurn = this.#timer = undefined
