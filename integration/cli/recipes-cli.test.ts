@@ -60,6 +60,12 @@ describe('counters and keys that expire', () => {
     await expect.poll(async () => await type(['keys', NS, '--prefix', 'brief/']), { timeout: 30_000 }).toBe('')
   })
 
+  it('increment keeps to --min and --max', async () => {
+    expect(await type(['increment', NS, 'bounded', '--by=-1', '--min=-1', '--max', '0'])).toBe('-1')
+    await expect(type(['increment', NS, 'bounded', '--by=-1', '--min=-1'])).rejects.toThrow('below the min of -1')
+    await expect(type(['increment', NS, 'bounded', '--by=2', '--max', '0'])).rejects.toThrow('above the max of 0')
+  })
+
   it('increment prints the new number, and a transaction prints the rows of a scan as text', async () => {
     expect([await type(['increment', NS, 'sum']), await type(['increment', NS, 'sum', '--by=-3'])]).toEqual(['1', '-2'])
     const file = join(directory, 'scan.json')

@@ -79,6 +79,19 @@ describe('keys', () => {
     expect(await http.status('/v1/txn', { method: 'POST', body: body.replace('01}', '}'), headers: { 'content-type': 'application/json' } })).toBe(200)
   })
 
+  it('keep to the bounds of an increment, and are compared as counters', async () => {
+    const method = 'POST'
+    expect(await http.json('/v1/kv/bounded?increment=-2&min=-2', { method })).toMatchObject({ value: -2 })
+    const refused = await http.call('/v1/kv/bounded?increment=-1&min=-2', { method, at: 1 })
+    expect([refused.status, await refused.text()]).toEqual([409, expect.stringContaining('OutOfBoundsError')])
+    expect(await http.status('/v1/kv/bounded?increment=3&max=0', { method, headers: { 'if-match': '*' } })).toBe(409)
+    expect(await http.status('/v1/kv/bounded?increment=-1&min=', { method })).toBe(400)
+    const body = { compare: [{ key: 'bounded', counter: -2 }], then: [{ type: 'increment', key: 'bounded', max: -1 }] }
+    expect(await http.json('/v1/txn', { method, body })).toMatchObject({ succeeded: true, results: [{ value: -1 }] })
+    expect(await http.json('/v1/txn', { method, body })).toMatchObject({ succeeded: false })
+    expect(await http.status('/v1/txn', { method, body: { then: body.then } })).toBe(409)
+  })
+
   it('are incremented, scanned and counted', async () => {
     expect(await http.json('/v1/kv/sum/a?increment=-2', { method: 'POST' })).toMatchObject({ value: -2 })
     const then = [{ type: 'increment', key: 'sum/b', by: 7 }, { type: 'scan', prefix: 'sum/', limit: 1 }, { type: 'count', prefix: 'sum/' }]

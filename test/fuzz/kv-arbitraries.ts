@@ -26,7 +26,7 @@ const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   fc.record({ type: type('ack'), queue, lease: count, sequence: count }),
   fc.record({ type: type('ack'), queue, lease: count, sequence: count, result }),
   fc.record({ type: type('replace'), key, value }),
-  fc.record({ type: type('increment'), key, by: fc.maxSafeInteger(), ttl: some }, { requiredKeys: ['type', 'key', 'by'] }),
+  fc.record({ type: type('increment'), key, by: fc.maxSafeInteger(), ttl: some, min: fc.maxSafeInteger(), max: fc.maxSafeInteger() }, { requiredKeys: ['type', 'key', 'by'] }),
   fc.record({ type: type('scan'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count, withoutValues: fc.constant(true) }, { requiredKeys: ['type', 'from', 'limit'] }),
   fc.record({ type: type('count'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count }, { requiredKeys: ['type', 'from'] }),
   fc.record({ type: type('get'), key, withoutValue: fc.constant(true) }, { requiredKeys: ['type', 'key'] }),
@@ -35,6 +35,7 @@ const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
 
 const compare: fc.Arbitrary<Compare> = fc.oneof(
   fc.record({ target: fc.constantFrom('version', 'create', 'mod', 'lease'), key, relation: fc.constantFrom('=', '!=', '<', '>'), operand: count }),
+  fc.record({ target: type('counter'), key, relation: fc.constantFrom('=', '!=', '<', '>'), operand: fc.maxSafeInteger() }),
   fc.record({ target: type('value'), key, relation: type('='), operand: value }))
 
 const items = fc.array(count, { maxLength: 6 })
@@ -134,7 +135,7 @@ const ok = fc.constant(true as const)
 
 export const refusals: readonly RefusalReason[] = [
   'unknown-command', 'malformed', 'no-such-lease', 'no-such-session', 'too-many-leases', 'lease-full', 'too-many-keys', 'session-full', 'answer-forgotten',
-  'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases', 'not-a-number', 'overflow'
+  'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases', 'not-a-number', 'overflow', 'out-of-bounds'
 ]
 
 export const kvResult: fc.Arbitrary<KvResult> = fc.oneof(

@@ -25,6 +25,12 @@ class Refusal {
   constructor (readonly reason: RefusalReason, readonly excess?: QuotaExcess) {}
 }
 
+function counterIn (row: KvRow | undefined): number {
+  const text = row === undefined ? '0' : byteString(row.value)
+  if (!Number.isInteger(Number(text)) || String(Number(text)) !== text) throw new Refusal('not-a-number')
+  return Number(text)
+}
+
 type Inner = Exclude<KvCommand, { type: 'session' }>
 /** Like a command of the machine, but the command of a session is not encoded. */
 export type ModelCommand = Inner | { readonly type: 'session', readonly lease: number, readonly sequence: number, readonly acknowledged: number, readonly secret?: Uint8Array, readonly command: Inner }
@@ -185,9 +191,10 @@ export class KvModel {
       }
       case 'increment': {
         const before = this.state.rows.get(byteString(op.key))
-        const text = before === undefined ? '0' : byteString(before.value)
-        if (!Number.isInteger(Number(text)) || String(Number(text)) !== text) throw new Refusal('not-a-number')
-        const value = Number(text) + op.by
+        const counter = counterIn(before)
+        const value = counter + op.by
+        // A counter outside its bounds may stay where it is, or move towards them.
+        if (value < Math.min(counter, op.min ?? value) || value > Math.max(counter, op.max ?? value)) throw new Refusal('out-of-bounds')
         this.#put(op.key, new TextEncoder().encode(String(value)), before?.lease)
         return { type: 'increment', value }
       }
@@ -238,7 +245,7 @@ export class KvModel {
   #holds ({ target, key, relation, operand }: Compare): boolean {
     const row = this.state.rows.get(byteString(key))
     if (target === 'value') return row !== undefined && byteString(row.value) === byteString(operand)
-    const number = row === undefined ? 0 : { version: row.version, create: row.createRevision, mod: row.modRevision, lease: row.lease }[target]
+    const number = row === undefined ? 0 : target === 'counter' ? counterIn(row) : { version: row.version, create: row.createRevision, mod: row.modRevision, lease: row.lease }[target]
     return { '=': number === operand, '!=': number !== operand, '<': number < operand, '>': number > operand }[relation]
   }
 }

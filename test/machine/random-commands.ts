@@ -10,17 +10,19 @@ const value = fc.constantFrom('', '1', '2').map(text => new Uint8Array(Buffer.fr
 /** Every run begins with three grants, so 1 to 3 are valid leases until they are revoked. Later ids may be valid by chance. */
 const lease = fc.integer({ min: 1, max: 6 })
 const small = fc.integer({ min: 0, max: 8 })
+const signed = fc.integer({ min: -2, max: 2 })
 const type = <T extends string>(name: T): fc.Arbitrary<T> => fc.constant(name)
 
 const op: fc.Arbitrary<KvOp> = fc.oneof(fc.record({ type: type('put'), key, value }), fc.record({ type: type('put'), key, value, lease }), fc.record({ type: type('delete'), key }))
 const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   { arbitrary: op, weight: 3 }, fc.record({ type: type('get'), key }), fc.record({ type: type('append'), prefix: key, value, lease }, { requiredKeys: ['type', 'prefix', 'value'] }),
   fc.record({ type: type('replace'), key, value }),
-  fc.record({ type: type('increment'), key, by: fc.integer({ min: -2, max: 2 }) }),
+  fc.record({ type: type('increment'), key, by: signed, min: signed, max: signed }, { requiredKeys: ['type', 'key', 'by'] }),
   fc.record({ type: fc.constantFrom('scan', 'count'), from: key, to: key, limit: fc.nat(3) }, { requiredKeys: ['type', 'from', 'limit'] }),
   fc.record({ type: type('delete-range'), from: key, to: key, limit: fc.nat(3) }, { requiredKeys: ['type', 'from'] }))
 const compare: fc.Arbitrary<Compare> = fc.oneof(
   fc.record({ target: fc.constantFrom('version', 'create', 'mod', 'lease'), key, relation: fc.constantFrom('=', '!=', '<', '>'), operand: small }),
+  fc.record({ target: type('counter'), key, relation: fc.constantFrom('=', '!=', '<', '>'), operand: signed }),
   fc.record({ target: type('value'), key, relation: type('='), operand: value }))
 const txn = fc.record({ type: type('txn'), compare: fc.array(compare, { maxLength: 2 }), then: fc.array(txnOp, { maxLength: 5 }), else: fc.array(txnOp, { maxLength: 5 }) })
 /** Few claims, so that joins are repeated and cancelled. The first line may also have a key that is no ticket. */

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { FinalError } from '../../../src/recipes/queue/queue.js'
 import { World } from '../support/world.js'
 import type { Failure } from '../../../src/base/log.js'
 import type { ConsumeOptions } from '../../../src/recipes/queue/queue.js'
@@ -50,4 +51,18 @@ it('does not log an acknowledgement that succeeds when it is repeated', async ()
     stop.abort()
   }, { signal: stop.signal }))
   expect(logged).toEqual([])
+})
+
+it.each<[string, ConsumeOptions, Error, number]>([
+  ['retry', { retry: {} }, new Error('down'), 3], ['backoff', {}, new Error('down'), 3],
+  ['onError', { onError: () => {} }, new Error('down'), 3], ['a FinalError', {}, new FinalError('bad'), 1]
+])('says once that an item is now a dead letter, with %s', async (_, options, error, last) => {
+  const { world, queue, logged, stop } = await loggingQueue()
+  await world.run(queue.configure({ maxAttempts: 3 }))
+  await world.run(queue.consume(({ attempts }) => {
+    if (attempts === last) stop.abort()
+    throw error
+  }, { ...options, signal: stop.signal }))
+  expect(logged.map(([message]) => message).filter(message => message.includes('dead')))
+    .toEqual([`item 1 of queue q has failed on attempt ${last}, and is now a dead letter`])
 })

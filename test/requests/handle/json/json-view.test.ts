@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest'
 import { z } from 'zod'
 import { pause } from '../../../../src/base/async/signals.js'
-import { ConflictError, InvalidArgumentError, InvalidValueError, NotAuthorizedError, UnavailableError, UnknownOutcomeError } from '../../../../src/errors.js'
+import { ConflictError, InvalidArgumentError, InvalidValueError, NotAuthorizedError, QuotaExceededError, TooLargeError, UnavailableError, UnknownOutcomeError } from '../../../../src/errors.js'
 import { openSession } from '../../../../src/requests/handle/session.js'
 import { job, led } from '../../../recipes/cron/support.js'
 import { silentLog } from '../../../../src/base/log.js'
@@ -200,6 +200,49 @@ describe('update', () => {
     })
     expect(await quickUpdateMs()).toBeLessThan(1_000)
     await expect(world.run(losing)).rejects.toThrow(ConflictError)
+  })
+
+  const reservations = async (): Promise<number> => (await world.run(kv.scan({ prefix: '\0reserved/' }))).rows.length
+
+  /** Starts an update that loses its first attempt. `second` is its callback in the next one. */
+  async function afterLoss (client: SimClient, second: (n: number | undefined) => number | Promise<number>): Promise<number> {
+    let calls = 0
+    return await client.json<number>().update('n', async n => ++calls === 1 ? (await kv.set('n', '10')).revision : await second(n))
+  }
+
+  it('waits only briefly for a process that has reserved the key and hangs', async () => {
+    let hangs = false
+    const stuck = afterLoss(world.client(), async () => await new Promise(() => { hangs = true }))
+    await world.until(() => hangs)
+    expect(await reservations()).toBe(1)
+    expect(await quickUpdateMs()).toBeLessThan(1_000)
+    expect(await reservations()).toBe(0)
+    world.close()
+    await expect(stuck).rejects.toThrow('closed')
+  })
+
+  it('frees the key if the callback throws', async () => {
+    await expect(world.run(afterLoss(other, () => { throw new Error('sold out') }))).rejects.toThrow('sold out')
+    await world.run(pause(world.clock, 100))
+    expect(await reservations()).toBe(0)
+  })
+
+  it('goes on beside a reservation that never ends, and ignores it in the last attempt', async () => {
+    await world.run(kv.set('\0reserved/n', ''))
+    expect(await world.run(other.json<number>().update('n', increment, { maxAttempts: 1 }))).toBe(1)
+    expect(await world.run(other.json<number>().update('n', increment))).toBe(2)
+  })
+
+  it.each([
+    ['a member of 0.7.0 finds no right to it', NotAuthorizedError, 'compare'], ['its name is too long', TooLargeError, 'compare'],
+    ['the quota is full', QuotaExceededError, 'then'], ['its response is lost', UnknownOutcomeError, 'then']
+  ] as const)('goes on without a reservation if %s', async (_, Refusal, list) => {
+    const txn = other.txn.bind(other)
+    vi.spyOn(other, 'txn').mockImplementation(async (given, options) => {
+      if (given[list]?.some(part => 'key' in part && part.key instanceof Uint8Array && part.key[0] === 0)) throw new Refusal('no')
+      return await txn(given, options)
+    })
+    expect(await world.run(afterLoss(other, increment))).toBe(11)
   })
 
   it.each(['read', 'txn'] as const)('goes on beside a call whose %s gets no answer', async method => {
