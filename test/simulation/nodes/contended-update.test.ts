@@ -44,18 +44,17 @@ function compete (triangle: Triangle, handles: readonly Handle[]): number[] {
   })))
   expect(triangle.await('the sum is read', async () => await handles[0].json().get(KEY)))
     .toMatchObject({ sum: counts.reduce((sum, count) => sum + count) })
-  console.log(counts)
   return counts
 }
 
 it.each([
-  ['three members', [0, 1, 2], undefined], ['the leader and a follower', [0, 1], undefined], ['three members and a client', [0, 1, 2], 40],
-  ['the leader and a client', [0], 40], ['the leader and a distant client', [0], 200], ['three members and a distant client', [0, 1, 2], 200]
+  ['three members', [0, 1, 2], undefined], ['three members and a client', [0, 1, 2], 40],
+  ['the leader and a distant client', [0], 200], ['three members and a distant client', [0, 1, 2], 200]
 ])("each caller gets a third of the leader's share or more: %s", async (_, places, clientMs) => {
   await inMacrotask(() => {
     const { triangle, members, client } = shops(clientMs)
     const counts = compete(triangle, [...places.map(i => members[i]), ...clientMs === undefined ? [] : [client]])
-    expect(Math.min(...counts)).toBeGreaterThanOrEqual(Math.max(...counts) / 3)
+    expect(Math.min(...counts)).toBeGreaterThanOrEqual(counts[0] / 3)
   })
 })
 

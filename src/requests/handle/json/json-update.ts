@@ -48,11 +48,14 @@ export async function updateJson<T> (
   using turn = new UpdateTurn(context, key, linked.signal)
   using reservation = new Reservation(context, key, { signal, forward, peer })
   try {
-    for (let losses = 0; ; await pause(clock, backoffMs(losses++, CONTENTION, random), linked.signal)) {
+    for (let losses = 0; ; losses++) {
       const keptMs = await turn.begin({ signal })
+      const askedAt = clock.now()
       const reserved = reservation.isWanted ? await reservation.take(keptMs) : undefined
       if (reserved === 'busy') {
         turn.pass()
+        // The request counts towards the pause, so that a distant caller asks as often as a near one.
+        await pause(clock, Math.max(0, askedAt + backoffMs(losses, CONTENTION, random) - clock.now()), linked.signal)
         continue
       }
       const row = reserved === undefined ? await turn.read({ signal, peer }) : reserved.row
@@ -69,6 +72,7 @@ export async function updateJson<T> (
         throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +
           'nothing was written; try again later, or raise maxAttempts')
       }
+      await pause(clock, backoffMs(losses, CONTENTION, random), linked.signal)
     }
   } catch (error) {
     // The errors of requests have the caller's line already, and those of the callback stay as they are.

@@ -53,6 +53,7 @@ export class UpdateTurn implements Disposable {
     return keptMs
   }
 
+  /** Reads the key. If the group does not answer, the updates that wait meanwhile fail too. */
   async read (options: Pick<ReadOptions, 'signal' | 'peer'>): Promise<Row | undefined> {
     const start = ++starts
     try {
