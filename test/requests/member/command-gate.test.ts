@@ -5,6 +5,7 @@ import { InvalidArgumentError, MembershipError } from '../../../src/errors.js'
 import { failureOf } from '../../../src/wire/index.js'
 import { explainError, explainRefused, outdatedError } from '../../../src/requests/protocol/outdated.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
+import { toIncrement, toTxn } from '../../../src/requests/handle/kv-operations.js'
 import type { PeerId } from '@libp2p/interface'
 
 const OLD = encodeKvCommand({ type: 'grant', ttl: 1_000 })
@@ -46,6 +47,12 @@ describe('the refusal of a member that cannot decode a command', () => {
     const refused = [0, 1].map(position => ({ position, failure: failureOf(refusal) }))
     const explained = explainRefused({ index: 0, result: encodeBundle([]), refused }, PendingWrite.of(encodeBundle([OLD, NEW])), refuser)
     expect(explained.refused?.map(({ failure }) => failure?.name)).toEqual([InvalidArgumentError.name, MembershipError.name])
+  })
+
+  it.each([toIncrement('k', -1, { min: 0 }), toTxn({ compare: [{ key: 'k', counter: 1 }] })])('explains a bound or a counter', async command => {
+    const bytes = encodeKvCommand(command)
+    expect(explainError(refusal, PendingWrite.of(bytes), refuser)).toBeInstanceOf(MembershipError)
+    await expect(known(behind, bytes)).rejects.toThrow(MembershipError)
   })
 
   it('stays as it is if no version knows the command', () => {

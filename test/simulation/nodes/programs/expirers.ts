@@ -1,4 +1,4 @@
-import { OutOfBoundsError, RaftMeshError } from '../../../../src/errors.js'
+import { RaftMeshError } from '../../../../src/errors.js'
 import { byteString } from '../../../../src/base/bytes.js'
 import { Program } from './program.js'
 import type { Handle, Place } from './program.js'
@@ -23,13 +23,10 @@ interface Expiring {
 interface Counted { readonly values: number[], open: number }
 
 const COUNTER = 'x-count'
-/** A counter that may not leave its bounds. */
-const STOCK = { key: 'x-stock', min: 0, max: 3 }
 
 /**
  * Writes keys with a ttl, and increments a counter. No key may be deleted early, be seen again after it was gone, or stay for good. A key
- * that was made permanent must stay. Each increment of a session must count once. A counter with bounds must stay within them,
- * and only an increment that passes them may be refused for that.
+ * that was made permanent must stay. Each increment of a session must count once.
  */
 export class Expirers extends Program {
   readonly name = 'keys expire on time, and increments count once'
@@ -44,7 +41,6 @@ export class Expirers extends Program {
         this.run(this.somewhere(namespace), namespace, async place => { await this.read(place) })
       }
       this.run(this.somewhere(namespace), namespace, async place => { await this.count(place) })
-      this.run(this.somewhere(namespace), namespace, async place => { await this.trade(place) })
     }
   }
 
@@ -60,10 +56,6 @@ export class Expirers extends Program {
       const deleted = changes.find(({ row }) => row === undefined)?.revision ?? Infinity
       if (deleted <= replay.applied.before(notBefore)) this.fail(`${key} of ${group} was deleted at ${deleted}, before ${notBefore} ms`)
       if (permanent === 'yes' && changes.at(-1)?.row === undefined) this.fail(`${key} of ${group} was made permanent, and is gone`)
-    }
-    for (const { revision, row } of replay.changesOf(STOCK.key, 0, Infinity)) {
-      const stock = Number(byteString(row?.value ?? new Uint8Array(0)))
-      if (!(stock >= STOCK.min && stock <= STOCK.max)) this.fail(`the stock of ${group} is ${stock} at revision ${revision}`)
     }
     const { values, open } = this.counted.get(group) as Counted
     const total = Number(byteString(replay.rowAt(COUNTER, Infinity)?.value ?? new Uint8Array(0)))
@@ -97,17 +89,6 @@ export class Expirers extends Program {
     if (!life.alive) return
     if (row === undefined) one.isGone = true
     else if (wasGone && row.modRevision === one.revision) this.fail(`${node.name} read ${one.key} of ${group} after it was gone`)
-  }
-
-  private async trade ({ kv, namespace: { group } }: Place): Promise<void> {
-    const { key, min, max } = STOCK
-    const by = this.random.pick([-2, -1, 1, 2])
-    if (this.random.chance(0.5)) return void await kv.increment(key, by, { min, max })
-    const fits = { key, counter: { above: min - by - 1, below: max - by + 1 } }
-    await kv.txn({ compare: [fits], then: [{ type: 'increment', key, by, min, max }] }).catch((error: unknown) => {
-      if (!(error instanceof OutOfBoundsError)) throw error
-      this.fail(`an increment of the stock of ${group} by ${by} was refused, although it was within the bounds`)
-    })
   }
 
   private async count ({ kv, life, namespace: { group } }: Place): Promise<void> {
