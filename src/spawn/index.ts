@@ -16,7 +16,7 @@ export {
   BackupError, BackupStoreError, BootstrapError, BusyError, ClosedError, CompactedError, ConflictError, DiskFullError, EncryptionKeyError,
   ForeignClusterError, FormationError, GroupFailedError, InvalidArgumentError, InvalidNamespaceError, InvalidValueError, LeaseLostError,
   LeaseNotFoundError, LockLostError, MalformedFrameError, MembershipError, NamespaceDeletedError, NoLeaderError, NoResultError,
-  NotAuthorizedError, NotFoundError, NotLeaderError, OutOfBoundsError, ProtocolVersionError, QuotaExceededError, RaftMeshError, RemovedError,
-  SessionExpiredError, StoreCorruptError, StoreIOError, StoreIdentityError, StoreInUseError, StorePermissionError, StorePoisonedError,
-  TooLargeError, TooManyOpenFilesError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
+  NotAuthorizedError, NotFoundError, NotLeaderError, OutOfBoundsError, ProtocolVersionError, QuotaExceededError, RaftMeshError,
+  RemovedError, SessionExpiredError, StoreCorruptError, StoreIOError, StoreIdentityError, StoreInUseError, StorePermissionError,
+  StorePoisonedError, TooLargeError, TooManyOpenFilesError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'

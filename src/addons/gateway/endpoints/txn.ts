@@ -96,7 +96,9 @@ const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given,
   set: op => ({
     type: 'set', key: openKey(op, 'key'), value: requiredBytes(op, 'value'), lease: op.lease, ttl: op.ttl, keepTtl: op.keepTtl
   }),
-  increment: op => ({ type: 'increment', key: openKey(op, 'key'), by: op.by, ttl: op.ttl, ...givenConditions({ min: op.min, max: op.max }) }),
+  increment: op => ({
+    type: 'increment', key: openKey(op, 'key'), by: op.by, ttl: op.ttl, ...givenConditions({ min: op.min, max: op.max })
+  }),
   scan: op => ({ type: 'scan', prefix: openKey(op, 'prefix'), limit: op.limit, keysOnly: op.keysOnly }),
   count: op => ({ type: 'count', prefix: openKey(op, 'prefix'), limit: op.limit }),
   push: op => ({ type: 'push', queue: op.queue, ...toNewItem(op) }),

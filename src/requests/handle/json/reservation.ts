@@ -80,8 +80,9 @@ export class Reservation implements Disposable {
       await kv.txn({ compare: [unchanged, ...more], then: [set, ...release], else: release }, this.options)
     const result = await (keptMs === undefined && this.#isUsable && !isLast ? this.#unlessReserved(send) : send())
     this.#keptMs = undefined
+    const isAlone = unchanged.modRevision === this.#earlier?.revision
     if (!result.succeeded) this.#hasLost = true
-    else if (keptMs !== undefined && unchanged.modRevision !== this.#earlier?.revision) this.#remember({ revision: result.revision, keptMs })
+    else if (keptMs !== undefined && !isAlone) this.#remember({ revision: result.revision, keptMs })
     return result
   }
 
