@@ -97,6 +97,8 @@ export interface ClusterStats {
   readonly faults?: readonly string[] | undefined
   /** True if all `faults` are voters that are short of disk space. These still answer, and store log entries. */
   readonly lacksOnlySpace?: boolean | undefined
+  /** True while this member has no leader, and reaches neither a majority of the voters nor a member that has one. Otherwise absent. */
+  readonly cutOff?: boolean | undefined
   /** The links between members that run through a relay. Absent if there are none. */
   readonly relayed?: readonly RelayedLink[] | undefined
   /** True while a write to this node's disk is overdue. The node is not ready then, and does not count as a voter. Otherwise absent. */

@@ -5,7 +5,7 @@ import { forCaller, traceCalls, traceStream } from '../base/caller-stack.js'
 import { checkOptionNames, checkSignal } from '../base/arguments.js'
 import { copyOf } from '../base/bytes.js'
 import { backupStream } from '../backup/backup.js'
-import { availabilityOf } from '../requests/member/availability.js'
+import { availabilityOf, knowsCutOff } from '../requests/member/availability.js'
 import { checkLeave, memberChanges, requestVote } from '../requests/protocol/member-changes.js'
 import { whenReady } from '../requests/member/when-ready.js'
 import { HeldWrites } from '../requests/member/held-writes.js'
@@ -38,6 +38,7 @@ import { COMMAND_SET } from '../base/command-set.js'
 import { damageIn } from '../storage/index.js'
 import { CronScheduler } from '../recipes/cron/scheduler.js'
 import { checkReady } from '../api/ready-options.js'
+import { OutgoingWrite } from '../requests/protocol/outgoing-write.js'
 import { PendingWrite } from '../requests/protocol/pending-write.js'
 import { printAs } from '../base/print-as.js'
 import { SIGNS, signsOf } from './change-signs.js'
@@ -103,8 +104,9 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { member: { signal }, node: { clock, random, newId, self, work }, log, options: { limits, requestMs } } = this.host
     const whyUnserved = (): string => this.#whyLeaderless()
     const clusterId = (): string | undefined => this.host.servingGroup
+    const isCutOff = async (): Promise<boolean> => knowsCutOff(this.host)
     const maxOperations = limits.batch
-    return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations, requestMs, whyUnserved, clusterId }
+    return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations, requestMs, whyUnserved, isCutOff, clusterId }
   }
 
   get clusterId (): string | undefined { return this.#member.clusterId }
@@ -385,6 +387,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
       })
     const lost = (stats.unreachable ?? []).map(peer => [peer, node.engine?.network.downSince?.(peer)]).filter(([, at]) => at !== undefined)
     if (lost.length > 0) Object.assign(stats, { unreachableSince: Object.fromEntries(lost) })
+    if (knowsCutOff(this.host)) Object.assign(stats, { cutOff: true })
     const waitsFor = this.#waitsFor
     if (waitsFor !== undefined) Object.assign(stats, { waitsFor }, access.waitsFor === undefined ? { hasGivenWay: true } : {})
     if (formation.missingPath !== undefined) Object.assign(stats, { missingPath: formation.missingPath })
@@ -482,7 +485,10 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   #write (bytes: Uint8Array, kv: boolean, options: ProposeOptions): Promise<Proposed> {
-    return this.host.writes.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
+    const { outgoing = new OutgoingWrite(), signal } = options
+    return this.host.writes.propose(PendingWrite.of(bytes), kv, { ...this.#requestOptions(options), outgoing }).catch((error: unknown) => {
+      throw outgoing.giveUp(error, this.namespace, signal, () => this.#member.whyUnserved())
+    })
   }
 
   get #reads (): GatheredReads {

@@ -50,6 +50,8 @@ export class CommandStreams implements CommandPort {
     })
   }
 
+  get callsRelease (): boolean { return true }
+
   request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const bytes = body.propose?.command.length
     if (bytes === undefined || !this.#windows.concerns(bytes)) return this.#request(peer, body, options)
@@ -71,15 +73,18 @@ export class CommandStreams implements CommandPort {
   slowPathBytes (peer: PeerId): number { return this.connections.opened(peer.toString())?.slowPathBytes ?? Infinity }
 
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
-    const { timeoutMs, connectMs = timeoutMs, downloadMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
+    const { timeoutMs, connectMs = timeoutMs, downloadMs = timeoutMs, signal, release, keys = this.hostedKeys(body.namespace) } = options
     const key = peer.toString()
-    if (key === this.self.toString()) return await (signal === undefined ? this.#serveSelf(body) : this.#serveSelfUntil(body, signal))
+    if (key === this.self.toString()) {
+      const own = release?.(body) ?? body
+      return await (signal === undefined ? this.#serveSelf(own) : this.#serveSelfUntil(own, signal))
+    }
     const checking = this.sockets.checkSilent?.(peer)
     // Hot path: with an open stream, there is no need for a signal.
     const connection = checking === undefined ? this.connections.opened(key) : undefined
     const deadlines = downloadMs > timeoutMs ? this.#whileSending(peer, downloadMs) : this.deadlines
-    const sent = connection?.request(body, { signal, keys, timeout: { deadlines, ms: timeoutMs } })
-    const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }, deadlines, checking))
+    const sent = connection?.request(release?.(body) ?? body, { signal, keys, timeout: { deadlines, ms: timeoutMs } })
+    const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys, release }, deadlines, checking))
     if (body.propose !== undefined) onAnswered(body.propose.command, response)
     return response
   }
@@ -127,11 +132,11 @@ export class CommandStreams implements CommandPort {
     peer: string, body: RequestBody, options: SendOptions & { connectMs: number }, deadlines: Pick<Deadlines, 'add'>,
     checking: Promise<unknown> | undefined
   ): Promise<Response> {
-    const { timeoutMs, connectMs, signal, keys } = options
+    const { timeoutMs, connectMs, signal, keys, release } = options
     const { clock } = this.deadlines
     const endsAt = clock.now() + timeoutMs
     const connection = await this.#connect(peer, Math.min(connectMs, timeoutMs), signal, checking)
-    return await connection.request(body, { signal, keys, timeout: { deadlines, ms: endsAt - clock.now() } })
+    return await connection.request(release?.(body) ?? body, { signal, keys, timeout: { deadlines, ms: endsAt - clock.now() } })
   }
 
   async #connect (peer: string, connectMs: number, signal?: AbortSignal, checking?: Promise<unknown>): Promise<CommandConnection> {

@@ -1,11 +1,13 @@
 import { existsSync } from 'node:fs'
 import { whenAborted } from '../base/async/signals.js'
 import { ClosedError } from '../errors.js'
+import { KvHandle } from '../requests/handle/handle.js'
 import { PIPE_END } from '../requests/handle/pipe-end.js'
 import { startNode } from '../create-node.js'
 import { INTERNALS } from '../member/context/internals.js'
 import { SIGNS, surroundingsOf } from '../member/change-signs.js'
 import { takenOverError } from '../requests/protocol/deletion.js'
+import { OutgoingWrite } from '../requests/protocol/outgoing-write.js'
 import { counted } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
 import { AHEAD, WHOLE_NODE } from './lanes.js'
@@ -52,6 +54,8 @@ export class MemberSide {
   readonly #releases = new Map<number, () => void>()
   /** The calls of each handle that wait in the application, as far as they are counted here. */
   readonly #waitingCalls = new Map<number, number>()
+  /** The writes whose commands the application may withdraw, by the numbers of handle and write. */
+  readonly #outgoing = new Map<string, OutgoingWrite>()
   readonly #pools = new Map<number, Pool>()
   readonly #servers = new Map<string, HttpServer>()
   /** The group in which each handle has served a call after it caught up. Until then, each result is preceded by a report. */
@@ -188,8 +192,30 @@ export class MemberSide {
     }
   }
 
-  async propose (id: number, what: string, command: Uint8Array, kv: boolean, options: ProposeOptions): Promise<Plain<Proposed>> {
-    return await this.#serve(id, end => end.write(what, command, kv, options))
+  /** `number` names the write for {@link withdraw}. */
+  async propose (
+    id: number, what: string, command: Uint8Array, kv: boolean, options: ProposeOptions, number?: number
+  ): Promise<Plain<Proposed>> {
+    if (number === undefined) return await this.#serve(id, end => end.write(what, command, kv, options))
+    const [key, outgoing] = [`${id} ${number}`, new OutgoingWrite()]
+    this.#outgoing.set(key, outgoing)
+    try {
+      return await this.#serve(id, end => end.write(what, command, kv, { ...options, outgoing }))
+    } finally {
+      this.#outgoing.delete(key)
+    }
+  }
+
+  /** See `OutgoingWrite.withdraw`. A write that has ended may have happened. */
+  withdraw (id: number, number: number, position: number | undefined): boolean {
+    return this.#outgoing.get(`${id} ${number}`)?.withdraw(position) ?? false
+  }
+
+  async isCutOff (id: number): Promise<boolean> {
+    const isCutOff = await KvHandle.contextOf(this.#handle(id)).isCutOff?.() === true
+    // The application's error needs the reason.
+    if (isCutOff) this.#reporter.now(id)
+    return isCutOff
   }
 
   async ask (id: number, query: Query, options: AskOptions): Promise<Plain<Answer<QueryType>>> {

@@ -1,6 +1,6 @@
 import { NotAuthorizedError } from '../../errors.js'
 import { describeCatchUp } from '../../base/catch-up-progress.js'
-import { isShuttingDown } from '../../base/group-safety.js'
+import { isShuttingDown, MAY_BE_CUT_OFF } from '../../base/group-safety.js'
 import { shell } from '../../base/shell.js'
 import { splitWarning } from '../../member/membership/split-warning.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
@@ -42,7 +42,10 @@ type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachabl
 
 function toleranceText (faultTolerance: number | undefined, faults: readonly string[]): string {
   if (faultTolerance === undefined) return 'not known'
-  const loss = isShuttingDown(faults) ? 'the majority is being lost' : 'the majority is lost, so nothing can be written'
+  const lost = faults.includes(MAY_BE_CUT_OFF)
+    ? 'the majority is lost or out of reach, so this member cannot write'
+    : 'the majority is lost, so nothing can be written'
+  const loss = isShuttingDown(faults) ? 'the majority is being lost' : lost
   return `${faultTolerance} voters${faultTolerance < 0 ? `: ${loss}` : ''}`
 }
 

@@ -43,7 +43,7 @@ import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 type GuestOptions =
-  Pick<Partial<RequestOptions>, 'signal' | 'timeoutMs' | 'attemptMs' | 'clusterId' | 'claims' | 'absorbed' | 'needsVersion'>
+  Pick<Partial<RequestOptions>, 'signal' | 'timeoutMs' | 'attemptMs' | 'clusterId' | 'claims' | 'absorbed' | 'needsVersion' | 'outgoing'>
 
 /** A client for a namespace that this node hosts while it is not a member. It uses only other nodes. */
 export interface GuestClient {

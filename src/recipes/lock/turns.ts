@@ -1,4 +1,5 @@
 import { ClosedError, messageOf, UnavailableError } from '../../errors.js'
+import { CutOffLimit, notAcquired } from './cut-off-limit.js'
 import { giveUpOnError } from './ticket.js'
 import { warnOfLongWait } from './long-wait.js'
 import { LinkedSignal } from '../../base/async/signals.js'
@@ -14,7 +15,8 @@ import type { Duration } from '../../base/values.js'
 export interface TurnOptions extends LeaseOptions {
   /**
    * Maximum time in ms to wait for those ahead, then UnavailableError is thrown. Counts from when it is known that others are ahead, so a
-   * free lock is acquired even with `wait: 0`. The error has the `code` `NOT_FREE`, unless the group does not respond. Default: no limit.
+   * free lock is acquired even with `wait: 0`. The error has the `code` `NOT_FREE`, unless the group does not respond. A node that knows
+   * that it is cut off gives up when this time is over. Default: no limit.
    */
   wait?: Duration | undefined
 }
@@ -31,6 +33,8 @@ export class WaitOverError extends UnavailableError { static override readonly n
 export interface TurnRequest extends TurnRule { readonly value: Uint8Array }
 
 const tooLateFor = ({ what }: WaitQueue): string => `${what} is not acquired: this node is shutting down`
+const notFree = ({ what }: WaitQueue, wait: number): string => `${what} was not free within ${wait} ms`
+const NO_RESPONSE = 'the group does not respond, so it is unknown whether others still hold it'
 
 /** Joins the wait queue and waits for this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
 export async function takeTurn (
@@ -38,24 +42,31 @@ export async function takeTurn (
 ): Promise<Ticket> {
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
-  const { clock, whyUnserved, work } = context
-  const { what } = queue
-  if (wait !== undefined && Number.isFinite(wait) && work?.refuses(queue.isRole) === true) {
+  if (wait === undefined || !Number.isFinite(wait)) return await queueUp(context, queue, turn, { ttl, signal })
+  if (context.work?.refuses(queue.isRole) === true) {
     await waitAfterDrain(context, wait, signal)
     throw new UnavailableError(tooLateFor(queue))
   }
+  using limit = new CutOffLimit(context, queue.what, signal, wait)
+  const onWait = (): void => { limit.restart(() => new WaitOverError(`${notFree(queue, wait)}: ${NO_RESPONSE}`)) }
+  const taking = queueUp(context, queue, turn, { ttl, signal: limit.signal, wait, onWait })
+  return await limit.race(taking, async ticket => { await ticket.giveUp() })
+}
+
+/** `wait` is finite. `onWait` is called when it begins, because others are ahead. */
+async function queueUp (
+  context: RecipeContext, queue: WaitQueue, turn: TurnRequest,
+  { wait, ttl, signal, onWait }: LeaseOptions & { wait?: number, onWait?: () => void }
+): Promise<Ticket> {
+  const { clock } = context
   const limited = (ms: number, late: () => Error): LinkedSignal | undefined => {
-    if (wait === undefined || !Number.isFinite(wait)) return undefined
+    if (wait === undefined) return undefined
     const linked = new LinkedSignal([signal])
     linked.limit(clock, ms, late)
     return linked
   }
 
-  using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => {
-    const problem = `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
-    const why = whyUnserved?.() ?? ''
-    return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
-  })
+  using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => notAcquired(context, queue.what, 'the group did not respond in time'))
   const joining = joinLimit?.signal ?? signal
   const askedAt = clock.now()
   const position = await queue.enter(turn.value, turn, { ttl, signal: joining })
@@ -63,7 +74,8 @@ export async function takeTurn (
   const ahead = await giveUpOnError(ticket, joining, async () => await queue.inTheWay(position, turn, joining))
   if (ahead === undefined) return await hold(context, queue, turn, ticket, { ttl, signal })
 
-  using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms`))
+  onWait?.()
+  using waitLimit = limited(wait ?? 0, () => new WaitOverError(notFree(queue, wait ?? 0)))
   const waiting = waitLimit?.signal ?? signal
   // A candidate is meant to wait for as long as the leader lives.
   const endWarning = waitLimit === undefined && !queue.isRole ? warnOfLongWait(context, queue, ticket, turn.permits) : undefined
@@ -79,7 +91,7 @@ export async function takeTurn (
   } catch (error) {
     if (!(error instanceof WaitOverError) || error === signal?.reason) throw error
     if (responds) throw Object.assign(new WaitOverError(`${error.message}: others hold it or wait for it`), { code: 'NOT_FREE' })
-    throw new WaitOverError(`${error.message}: the group does not respond, so it is unknown whether others still hold it`)
+    throw new WaitOverError(`${error.message}: ${NO_RESPONSE}`)
   } finally {
     endWarning?.()
   }

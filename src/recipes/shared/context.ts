@@ -77,6 +77,8 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   readonly log: Log
   /** Says why the group does not respond. Returns an empty string if no reason is known. */
   readonly whyUnserved?: () => string
+  /** Resolves with whether this node knows that nobody can serve its calls now. A slow link or a short election does not count. */
+  readonly isCutOff?: () => Promise<boolean>
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
 }

@@ -151,11 +151,12 @@ export class ClientAttempts {
   #send (sending: Sending<unknown>, peer: PeerId, body: RequestBody, limits: SendOptions): Promise<Response> {
     const { options } = sending
     const { port, clock } = this.parts.init
-    if (port.watch === undefined || options.at !== undefined) return port.request(peer, body, limits)
+    const request = (): Promise<Response> => options.outgoing?.send(port, peer, body, limits) ?? port.request(peer, body, limits)
+    if (port.watch === undefined || options.at !== undefined) return request()
     const isMovable = mayMove(body, options.write === true)
     if (isMovable && this.parts.routing.size > 1) body.movable = true
     const sentAt = clock.now()
-    const sent = sending.left?.at(peer) ?? port.request(peer, body, limits)
+    const sent = sending.left?.at(peer) ?? request()
     return port.watch.during(peer, sending.left?.race(sent) ?? sent, () => {
       if (!this.#shouldLeave(peer, (options.anyone ?? false) === false ? sentAt : Infinity) || !isMovable) return undefined
       if (body.propose !== undefined) neverFree(body.propose.command)

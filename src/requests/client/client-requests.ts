@@ -4,6 +4,7 @@ import { ForeignClusterError, NotLeaderError, RaftMeshError, UnknownNamespaceErr
 import { blamesPeer, meaningOf, reasonOf } from '../../base/failures.js'
 import { HandleClosedError, NODE_HAS_STOPPED, NoPeerError } from '../../base/request-errors.js'
 import { peerOfAddress } from '../../mesh/peers/addresses.js'
+import { sharedCheck } from '../handle/shared-check.js'
 import { deletedError } from '../protocol/deletion.js'
 import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
 import { retryRequest } from '../protocol/retry.js'
@@ -11,6 +12,7 @@ import { ClientAttempts } from './client-attempts.js'
 import { ClientGroup, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { CommittedIndex } from './committed-index.js'
+import { isClientCutOff } from './cut-off-check.js'
 import { FormingWait } from './forming-wait.js'
 import { OutageWatch } from './outage-watch.js'
 import { PeerSearch } from './peer-search.js'
@@ -24,6 +26,8 @@ import type { PeerId } from '@libp2p/interface'
 /** Repeats the attempts of a client's requests until a peer has served them. */
 export class ClientRequests {
   readonly routing: ClientRouting
+  /** See `RecipeContext.isCutOff`. */
+  readonly isCutOff: () => Promise<boolean>
   readonly #group: ClientGroup
   readonly #search: PeerSearch
   readonly #attempts: ClientAttempts
@@ -48,6 +52,7 @@ export class ClientRequests {
       clock: init.followsNode === true ? undefined : clock
     })
     const parts: RequestParts = { init, routing, group, outage, signal, checkOpen: () => { this.#checkOpen() } }
+    this.isCutOff = sharedCheck(clock, async () => await isClientCutOff(parts))
     this.#sender = new WriteSender(init)
     this.#search = new PeerSearch(parts)
     this.#attempts = new ClientAttempts(parts, this.#search, committed, this.#sender)

@@ -1,4 +1,4 @@
-import { reasonOf } from '../../base/failures.js'
+import { meaningOf, reasonOf } from '../../base/failures.js'
 import { whenAborted } from '../../base/async/signals.js'
 import { backoffMs } from '../../base/async/backoff.js'
 import { listFirst } from '../../base/list-first.js'
@@ -49,7 +49,7 @@ interface PeerRecord {
   /** Whether its group claims to have taken over the client's group. It gets no requests then. */
   claims: boolean
   /** Error message of the last request, if it failed. */
-  problem?: { readonly message: string, readonly reason: string }
+  problem?: { readonly message: string, readonly reason: string, readonly isLost?: boolean }
 }
 
 /** Maximum number of peers named in a report. */
@@ -248,7 +248,7 @@ export class ClientRouting {
   /** Remembers the error of a request to the peer, for {@link report}. */
   note (id: PeerId, error: Error): void {
     const record = this.#records.get(id.toString())
-    if (record !== undefined) record.problem = { message: error.message, reason: reasonOf(error) }
+    if (record !== undefined) record.problem = { message: error.message, reason: reasonOf(error), isLost: !meaningOf(error).isResponse }
   }
 
   /** Describes the peers that failed last, for the error of a request that no peer could serve. That error names `stated`. */
@@ -258,7 +258,9 @@ export class ClientRouting {
       const isSame = (failed.length === 1 || message.length > LONG_MESSAGE) && stated !== undefined && reason === reasonOf(stated)
       return `peer ${key}: ${isSame ? 'the same' : message}`
     })
-    return listFirst(lines, MAX_REPORTED, '; ', failed.length)
+    const isAlone = failed.length > 1 && [...this.#records.values()].every(({ problem }) => problem?.isLost === true)
+    const hint = isAlone ? '; this client reaches none of them, so it may be the one that is cut off' : ''
+    return listFirst(lines, MAX_REPORTED, '; ', failed.length) + hint
   }
 
   /** The response of the peer to a renewal is overdue. Call the returned function when that request has ended. */

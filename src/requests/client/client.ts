@@ -25,6 +25,7 @@ import { untilDeleted } from '../protocol/deletion.js'
 import { readResult } from '../protocol/kv-results.js'
 import { parseView } from '../protocol/list-view.js'
 import { explainError, explainRefused } from '../protocol/outdated.js'
+import { OutgoingWrite } from '../protocol/outgoing-write.js'
 import { PendingWrite } from '../protocol/pending-write.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
@@ -95,10 +96,10 @@ export class Client extends AdminHandle implements ClientApi {
     this.#init = init
     this.namespace = init.namespace
     this.#requests = new ClientRequests(init)
-    const { signal, routing } = this.#requests
+    const { signal, routing, isCutOff } = this.#requests
     this.context = {
       self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report(),
-      clusterId: () => this.clusterId, requestMs: init.options.requestMs
+      clusterId: () => this.clusterId, requestMs: init.options.requestMs, isCutOff
     }
     const backlog: BacklogContext = this.#backlog = {
       clock,
@@ -156,13 +157,13 @@ export class Client extends AdminHandle implements ClientApi {
     const read: Read<Proposed> = (response, peer) => {
       return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), write, { namespace, peer })
     }
-    const { absorbed: absorbedRevision, claims, needsVersion } = options ?? {}
+    const { absorbed: absorbedRevision, claims, needsVersion, outgoing = new OutgoingWrite() } = options ?? {}
     const propose = { command: command as Uint8Array<ArrayBuffer>, kv, absorbedRevision, needsVersion, ...claimsField(claims) }
     return this.#requests.request(what, { propose }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
-      clusterId: options?.clusterId,
+      clusterId: options?.clusterId, outgoing,
       explain: (error, peer) => explainError(error, write, { namespace, peer })
-    })
+    }).catch((error: unknown) => { throw outgoing.giveUp(error, namespace, options?.signal, this.#backlog.whyUnserved) })
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {

@@ -2,6 +2,7 @@ import type { ClientGroup } from './client-group.js'
 import type { ClientInit } from './client-init.js'
 import type { ClientRouting } from './client-routing.js'
 import type { OutageWatch } from './outage-watch.js'
+import type { OutgoingWrite } from '../protocol/outgoing-write.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { RequestBody, Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -28,6 +29,8 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly clusterId?: string | undefined
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
+  /** Only a write for the log has it. */
+  readonly outgoing?: OutgoingWrite
   /** Sends the request only to this peer. */
   readonly at?: PeerId | Multiaddr
   /** Called with the error of each attempt that fails. */

@@ -1,4 +1,5 @@
 import { Fifo } from '../../base/async/fifo.js'
+import { isPromise } from '../../base/realms.js'
 import { WorkQueue } from '../../scheduling/work-queue.js'
 import { BusyError, ClosedError, isError } from '../../errors.js'
 import { QUEUED_PART } from '../protocol/requests.js'
@@ -61,6 +62,8 @@ export interface BacklogInit<I, K, O> {
   readonly send: (inputs: readonly I[], options: K, settle: (outputs: Outputs<O>) => void) => Promise<Outputs<O>>
   /** Returns the error for a caller that has given up a call that was sent. Default: the reason of its signal. */
   readonly givenUp?: (input: I, reason: unknown) => unknown
+  /** Takes a call out of a request that goes on for others. Returns whether it will never happen. Its caller then gets its own reason. */
+  readonly withdraw?: (input: I) => boolean | Promise<boolean>
 }
 
 interface Limits { readonly timeoutMs?: number | undefined, readonly signal?: AbortSignal | undefined }
@@ -83,7 +86,7 @@ class Call<I, O> {
   constructor (
     readonly input: I, readonly size: number, readonly load: Load, readonly signal: AbortSignal | undefined,
     private resolve: (output: O) => void, public reject: (reason: unknown) => void,
-    private readonly givenUp: BacklogInit<I, never, O>['givenUp']
+    private readonly init: Pick<BacklogInit<I, never, O>, 'givenUp' | 'withdraw'>
   ) {}
 
   settle (output: O | Error): void {
@@ -93,7 +96,17 @@ class Call<I, O> {
     this.resolve = this.reject = ignore
   }
 
-  handleEvent (): void { this.reject(this.givenUp === undefined ? this.signal?.reason : this.givenUp(this.input, this.signal?.reason)) }
+  handleEvent (): void {
+    const { input, reject, signal, init: { givenUp, withdraw } } = this
+    // The result in the position of a withdrawn call is not its own.
+    this.resolve = this.reject = ignore
+    const end = (isWithdrawn: boolean): void => {
+      reject(isWithdrawn || givenUp === undefined ? signal?.reason : givenUp(input, signal?.reason))
+    }
+    const verdict = withdraw?.(input) ?? false
+    if (isPromise(verdict)) verdict.then(end, reject)
+    else end(verdict)
+  }
 }
 
 type Calls<I, O> = ReadonlyArray<Call<I, O>>
@@ -113,7 +126,7 @@ const isPlain = ({ load }: { readonly load: Load }): boolean => load.priority ==
  * for its response is not sent, so it is refused and its outcome is known.
  *
  * A caller that aborts before its call leaves gets the reason of its signal. If all calls of a request have the same signal, it is passed
- * on. Otherwise each caller can give up alone, and the request goes on.
+ * on. Otherwise each caller can give up alone, and the request goes on, without that call if it can still be withdrawn.
  */
 export class Backlog<I, K extends Limits, O> {
   #batches: Array<Batch<I, K, O>> = []
@@ -149,8 +162,8 @@ export class Backlog<I, K extends Limits, O> {
   call (input: I, { kind, options, signal, size = 0, load = ONE_UNIT }: CallOptions<K>): Promise<O> {
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     return new Promise<O>((resolve, reject) => {
-      const { maxCalls, mayGrowTo, givenUp } = this.init
-      const call = new Call(input, size, load, signal, resolve, reject, givenUp)
+      const { maxCalls, mayGrowTo } = this.init
+      const call = new Call(input, size, load, signal, resolve, reject, this.init)
       const last = this.#batches.at(-1)
       if (last !== undefined && last.kind === kind && last.calls.length < maxCalls && mayGrowTo?.(last.bytes + size) !== false) {
         last.calls.push(call)

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, LeaseNotFoundError } from '../../errors.js'
 import { checkOptionNames } from '../../base/arguments.js'
 import { forCaller } from '../../base/caller-stack.js'
-import { isBytes } from '../../base/realms.js'
+import { isBytes, isPromise } from '../../base/realms.js'
 import { neededVersion } from '../../base/machine-version.js'
 import { unshared } from '../../base/bytes.js'
 import { copyCommands } from '../../wire/command/single-use.js'
@@ -9,6 +9,7 @@ import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } fro
 import { checkApplied } from '../../machine/machine-bytes.js'
 import { givenUpError, resultsIn, unreadableResult } from '../protocol/kv-results.js'
 import { withRefused } from '../protocol/refused-items.js'
+import { OutgoingWrite } from '../protocol/outgoing-write.js'
 import { PendingCommand } from '../protocol/pending-write.js'
 import { loadOfCommand, loadOfMachineCommand } from '../protocol/write-load.js'
 import { Backlog } from './backlog.js'
@@ -17,13 +18,20 @@ import type { WindowLimits } from '../../scheduling/work-window.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { CommandSource, ProposeOptions } from './handle-context.js'
 
-interface Write extends Pick<ProposeOptions, 'clusterId' | 'claims'> { readonly what: string, readonly command: Uint8Array }
+interface Write extends Pick<ProposeOptions, 'clusterId' | 'claims' | 'signal'> {
+  readonly what: string
+  command: Uint8Array
+  /** Set while the write is in a request that does not end with its signal. */
+  withdraw?: () => boolean | Promise<boolean>
+}
 
 /** Sends a command, or a bundle of them. `kv`: it is one for the key-value store. */
 export type SendWrite = (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions) => Promise<Proposed>
 
 export interface GatheredWritesInit extends BacklogContext {
   readonly sendWrite: SendWrite
+  /** Replaces `OutgoingWrite.withdraw`, if another process sends the writes. */
+  readonly withdraw?: (outgoing: OutgoingWrite, position: number | undefined) => Promise<boolean>
   /** Called with each new bundle before it is sent. */
   readonly onBundle?: (bundle: Uint8Array) => void
   /** See `CommandPort.slowPathBytes`. Other namespaces cannot pass a bundle that has begun to leave. */
@@ -68,7 +76,8 @@ export class GatheredWrites {
       maxCalls: MAX_BUNDLE_COMMANDS,
       mayGrowTo: bytes => bytes <= SMALL_BUNDLE_BYTES || bytes <= Math.min(MAX_BUNDLE_BYTES, init.slowPathBytes?.() ?? Infinity),
       send: (writes, options) => this.#sendTogether(writes, options),
-      givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
+      givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason),
+      withdraw: write => write.withdraw?.() ?? false
     })
   }
 
@@ -84,7 +93,7 @@ export class GatheredWrites {
     const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined &&
       absorbed === undefined
     const kind = isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)} ${absorbed}`
-    return this.#backlog.call({ what, command, clusterId, claims }, {
+    return this.#backlog.call({ what, command, clusterId, claims, signal }, {
       kind: alone ? `alone ${++this.#alone}` : kind,
       options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer, absorbed },
       size: command.byteLength + LENGTH_BYTES,
@@ -107,24 +116,46 @@ export class GatheredWrites {
   }
 
   async #sendTogether (writes: readonly Write[], shared: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
+    const options = writes.every(({ signal }) => signal === shared.signal) ? shared : this.#withdrawable(writes, shared)
     if (writes.length === 1) {
       const [{ what, command, clusterId, claims }] = writes
-      return [await this.init.sendWrite(what, unshared(command), true, boundTo(shared, clusterId, claims))]
+      return [await this.init.sendWrite(what, unshared(command), true, boundTo(options, clusterId, claims))]
     }
     const clusterId = writes.find(write => write.clusterId !== undefined)?.clusterId
     const claims = writes.some(write => write.claims !== undefined) ? writes.flatMap(write => write.claims ?? []) : undefined
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
     try {
-      return await this.#sendBundle(writes, bundle, boundTo(shared, clusterId, claims))
+      return await this.#sendBundle(writes, bundle, boundTo(options, clusterId, claims))
     } catch (error) {
       if (clusterId === undefined || !(error instanceof LeaseNotFoundError)) throw error
       // The handle has moved, and the other writes follow it. Only the bundle still has their commands.
-      const commands = decodeBundle(bundle)
-      const others = writes.map((write, i) => ({ ...write, command: commands[i] })).filter(write => write.clusterId === undefined)
+      decodeBundle(bundle).forEach((command, i) => { writes[i].command = command })
+      const follows = writes.map(write => write.clusterId === undefined && write.signal?.aborted !== true)
+      const others = writes.filter((_, i) => follows[i])
       const results = others.length === 0 ? [] : await this.#sendTogether(others, shared)
       let next = 0
-      return writes.map(write => write.clusterId === undefined ? results[next++] : error)
+      return follows.map(isSent => isSent ? results[next++] : error)
     }
+  }
+
+  /** Lets the callers of a request withdraw their writes one by one. The request ends when none is left. */
+  #withdrawable (writes: readonly Write[], shared: ProposeOptions): ProposeOptions {
+    const outgoing = new OutgoingWrite()
+    const emptied = writes.every(({ signal }) => signal !== undefined) ? new AbortController() : undefined
+    let left = writes.length
+    const count = (isWithdrawn: boolean): boolean => {
+      if (isWithdrawn && --left === 0) emptied?.abort()
+      return isWithdrawn
+    }
+    writes.forEach((write, i) => {
+      if (write.signal === undefined) return
+      const position = writes.length === 1 ? undefined : i
+      write.withdraw = () => {
+        const verdict = this.init.withdraw?.(outgoing, position) ?? outgoing.withdraw(position)
+        return isPromise(verdict) ? verdict.then(count) : count(verdict)
+      }
+    })
+    return { ...shared, outgoing, signal: emptied?.signal }
   }
 
   async #sendBundle (writes: readonly Write[], bundle: Uint8Array, options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {

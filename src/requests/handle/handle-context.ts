@@ -1,13 +1,15 @@
 import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { ReadOptions, WriteOptions } from '../../recipes/key-value.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
+import type { OutgoingWrite } from '../protocol/outgoing-write.js'
 import type { WatchProgress } from './watch.js'
 import type { KvCommand } from '../../kv/commands/kv-types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** The parts of the node that a handle uses. */
-export interface HandleContext
-  extends Pick<RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal' | 'requestMs' | 'whyUnserved'> {
+export interface HandleContext extends Pick<
+  RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal' | 'requestMs' | 'whyUnserved' | 'isCutOff'
+> {
   /** Returns the cluster id of the group that the handle uses now. A merge or a recovery changes it. */
   readonly clusterId?: () => string | undefined
   /** The option `limits.batch`. Only members know it. */
@@ -38,6 +40,8 @@ export interface ProposeOptions extends WriteOptions {
   readonly alone?: boolean
   /** The result may be large, but the command may follow others in a bundle. No command follows it. */
   readonly last?: boolean
+  /** Lets the sender of a request withdraw its commands one by one. */
+  readonly outgoing?: OutgoingWrite | undefined
 }
 
 export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {

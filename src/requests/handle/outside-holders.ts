@@ -13,6 +13,8 @@ import { checkSameGroup } from '../protocol/retry.js'
 import { sendToKnownGroup } from './group-bound.js'
 import { KvHandle, noLease } from './handle.js'
 import { checkLease, encode, toGrant } from './kv-operations.js'
+import { CutOffLimit } from '../../recipes/lock/cut-off-limit.js'
+import type { Lock } from '../../recipes/lock/lock.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
@@ -154,4 +156,13 @@ class GroupView extends KvHandle {
 
   async barrier (options?: AbortOptions): Promise<number> { return await this.handle.barrier(options) }
   async latestRevision (options?: AbortOptions): Promise<number> { return await this.handle.latestRevision(options) }
+}
+
+/** Like `lock` with `wait: 0`, but a lock that others hold costs no log entry. */
+export async function tryLockForHolder (
+  handle: Pick<Recipes, 'tryLock'>, name: string, { ttl, signal }: AbortOptions & { ttl: number }
+): Promise<Lock | undefined> {
+  if (!(handle instanceof KvHandle)) return await handle.tryLock(name, { ttl, signal })
+  using limit = new CutOffLimit({ ...KvHandle.contextOf(handle), kv: handle }, `The lock "${name}"`, signal, 0)
+  return await limit.race(handle.tryLock(name, { ttl, signal: limit.signal }), async lock => { await lock?.release() })
 }

@@ -1,6 +1,7 @@
-import { NO_NODE_FACTS, safetyOf } from '../../base/group-safety.js'
+import { MAY_BE_CUT_OFF, NO_NODE_FACTS, safetyOf } from '../../base/group-safety.js'
 import { awaitsFirstReply, lagOf } from '../../formation/pure/readiness.js'
-import { peerOf } from '../../wire/index.js'
+import { faultTolerance } from '../../raft/quorum.js'
+import { peerIdOf, peerOf } from '../../wire/index.js'
 import { allMembers, isMember } from '../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 import type { GroupSafety } from '../../base/group-safety.js'
@@ -41,7 +42,22 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
   if (follows) return { ...told !== undefined && told.faultTolerance < counted.faultTolerance ? told : counted, unreachable }
   // Another node reaches a leader or has other voters, so the group may have a majority that this member does not see.
   if (route.servedThrough !== undefined || membership.stranded !== undefined) return { unreachable }
-  if (counted.faultTolerance < 0) return { ...counted, unreachable }
+  if (counted.faultTolerance < 0) {
+    const isAlone = configuration.voters.every(voter => voter === id || !isReached(voter))
+    return { ...counted, faults: isAlone && unreachable.length > 0 ? [...counted.faults, MAY_BE_CUT_OFF] : counted.faults, unreachable }
+  }
   // A link does not prove that the group runs on that node. If no leader is elected in time, at least one vote is missing.
   return { faultTolerance: route.isCutOff ? -1 : undefined, faults: counted.faults, uncounted: counted.uncounted, unreachable }
+}
+
+/** Returns whether this member knows that nobody can serve its calls now. An election among the voters that it reaches does not count. */
+export function knowsCutOff ({ route, member, node, options: { timings: { electionMs } } }: Parts & Pick<MemberParts, 'options'>): boolean {
+  if (!route.isCutOff || route.servedThrough !== undefined || member.isGuest || member.group === undefined) return false
+  const { configuration, id } = member.group.status()
+  const isReached = (other: MemberId): boolean => other === id ||
+    (node.engine?.network.isUp(peerOf(other)) === true && node.port.watch?.isSilent(peerIdOf(peerOf(other)), electionMs) !== true)
+  if ([configuration.voters, configuration.outgoing].every(half => half.length === 0 || faultTolerance(half, isReached) >= 0)) return false
+  // A member that it reaches may have a leader, and after a restart its first dials may still be under way.
+  if (member.isResuming && route.cutOffMs < electionMs) return false
+  return route.hasSearchedInVain || allMembers(configuration).every(other => other === id || !isReached(other))
 }

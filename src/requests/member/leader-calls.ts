@@ -58,7 +58,7 @@ export function callLeader<T> (
         const late = (): Error => notSeenToCommit(what, member, options)
         return await bounded(call.here(group, ms), { deadlines, ms, signal, late, aborted: reason => givenUpError(what, reason) })
       }
-      const limits = { timeoutMs: once === undefined ? Math.min(ms, attemptMs) : ms, signal, origin }
+      const limits = { timeoutMs: once === undefined ? Math.min(ms, attemptMs) : ms, signal, origin, outgoing: options.outgoing }
       const action = typeof call.action === 'function' ? call.action() : call.action
       return call.read(await route.send(peer, { action, write }, limits), peer)
     }

@@ -16,6 +16,7 @@ import type { WindowLimits } from '../../scheduling/work-window.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { IdleConsumers } from '../../kv/leader/idle-consumers.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
+import type { OutgoingWrite } from '../protocol/outgoing-write.js'
 import type { Proposed } from '../protocol/proposed.js'
 
 /** Work in the log that is not applied yet. Every other write and every linearizable read waits for it. */
@@ -68,6 +69,7 @@ interface Admitted extends EntryWrite {
   readonly size: number
   readonly appendBy: number
   readonly needsVersion: number | undefined
+  readonly outgoing: OutgoingWrite | undefined
   readonly done: (outcome: Proposed) => void
   readonly fail: (error: Error) => void
 }
@@ -100,7 +102,7 @@ export class LeaderQueue {
    */
   add (
     { write, checked }: EntryWrite, waitMs: number,
-    { origin = '', leaseOwner, needsVersion }: Pick<RequestOptions, 'origin' | 'leaseOwner' | 'needsVersion'>
+    { origin = '', leaseOwner, needsVersion, outgoing }: Pick<RequestOptions, 'origin' | 'leaseOwner' | 'needsVersion' | 'outgoing'>
   ): Promise<Proposed> {
     const { clock, kv, maxBytes } = this.init
     const now = clock.now()
@@ -128,7 +130,7 @@ export class LeaderQueue {
         }
         const fail = (error: Error): void => { noted?.onEnd?.(); reject(error); end(false) }
         const appendBy = now + waitMs * (1 + TURN_PART)
-        if (this.#admitted.push({ write: entry.write, checked, size, appendBy, needsVersion, done, fail }) === 1) {
+        if (this.#admitted.push({ write: entry.write, checked, size, appendBy, needsVersion, outgoing, done, fail }) === 1) {
           // A consumer that this write has called will probably send its take in a moment.
           this.#pacer.request(noted?.hasCalled === true && (kv?.consumers?.responseMs ?? Infinity) < MAX_HOLD_MS)
         }
@@ -153,12 +155,14 @@ export class LeaderQueue {
     const now = this.init.clock.now()
     let sharing: Admitted[] = []
     let bytes = 0
-    for (const one of admitted) {
+    for (const waiting of admitted) {
       // On an overloaded node, the turn comes late. The write would time out in the log, with an unknown outcome.
-      if (now > one.appendBy) {
-        one.fail(this.#refuse(this.#callsOf(one.write)))
+      if (now > waiting.appendBy) {
+        waiting.fail(this.#refuse(this.#callsOf(waiting.write)))
         continue
       }
+      const one = released(waiting)
+      if (one === undefined) continue
       if (sharing.length > 0 && bytes + one.size > MAX_ENTRY_BYTES) {
         void this.#appendEntry(sharing)
         sharing = []
@@ -183,7 +187,10 @@ export class LeaderQueue {
       const [applied] = await group.propose([kv === undefined ? all.bytes : kv.stamp(all)], { note: noteOf(sharing) })
       outcomes = writes === undefined ? [all.settle(applied)] : PendingWrite.split(writes, applied)
     } catch (error) {
-      for (const { fail } of sharing) fail(error as Error)
+      for (const { outgoing, fail } of sharing) {
+        outgoing?.failed(error)
+        fail(error as Error)
+      }
       return
     } finally {
       this.#pacer.end(sharing.length)
@@ -205,6 +212,17 @@ export class LeaderQueue {
     this.init.counters.refusedCalls += calls
     return new BusyError(`${this.group.namespace} is overloaded: its leader gets more writes than it can apply, and ` +
       `${this.#queue.waiting.calls} others wait there. Nothing was written: make fewer calls at a time, or try again after a pause`)
+  }
+}
+
+/** Returns a write without the commands that were withdrawn while it waited. Fails it, and returns undefined, if nothing is left. */
+function released (one: Admitted): Admitted | undefined {
+  try {
+    const write = one.outgoing?.release(one.write) ?? one.write
+    return write === one.write ? one : { ...one, write }
+  } catch (error) {
+    one.fail(error as Error)
+    return undefined
   }
 }
 

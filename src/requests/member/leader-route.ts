@@ -12,7 +12,7 @@ import type { MemberView } from '../../member/context/member-state.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { NodeContext } from '../../member/context/node-context.js'
 import type { Timer } from '../../base/async/clock.js'
-import type { Response } from '../../wire/index.js'
+import type { RequestBody, Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** Members that one search sends a request to. */
@@ -57,6 +57,7 @@ export class LeaderRoute {
   #lostAt = 0
   #searching = false
   #searchAgainAt = -Infinity
+  #hasSearchedInVain = false
   /** Number of requests that the leader should answer soon. */
   #unanswered = 0
   #overdue: Timer | undefined
@@ -68,6 +69,12 @@ export class LeaderRoute {
 
   /** Whether this member has followed no leader for about an election timeout. Its own state may be out of date then, and stay so. */
   get isCutOff (): boolean { return this.#lost && this.#leader === undefined }
+
+  /** Time for which {@link isCutOff} has been true, in ms. */
+  get cutOffMs (): number { return this.isCutOff ? this.init.node.clock.now() - this.#lostAt : 0 }
+
+  /** Whether the last search since the loss of the leader has found no member that follows one. */
+  get hasSearchedInVain (): boolean { return this.#hasSearchedInVain }
 
   /** See `CommandPort.slowPathBytes`. */
   get slowPathBytes (): number {
@@ -87,17 +94,19 @@ export class LeaderRoute {
 
   /** Sends a request to the leader, or to the intermediary. Its outcome decides where the next request goes. */
   async send (
-    peer: PeerId, { action, write }: { action: RequestAction, write: boolean }, { timeoutMs, origin, signal }: RequestOptions
+    peer: PeerId, { action, write }: { action: RequestAction, write: boolean }, { timeoutMs, origin, signal, outgoing }: RequestOptions
   ): Promise<Response> {
     const { member: { namespace, groupId }, node, options: { timings } } = this.init
     const isIndirect = peer === this.#intermediary
     const isMovable = mayMove(action, write)
-    const sent = node.port.request(peer, {
+    const body: RequestBody = {
       namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
       ...(isIndirect ? { relayed: true, movable: isMovable } : {}),
       ...(origin === undefined ? {} : { origin }),
       ...action
-    }, { timeoutMs, signal, connectMs: timings.electionMs })
+    }
+    const limits = { timeoutMs, signal, connectMs: timings.electionMs }
+    const sent = outgoing?.send(node.port, peer, body, limits) ?? node.port.request(peer, body, limits)
     // A wait for live messages or items is a long poll, and a check may take minutes, so their responses are never overdue.
     if (!isIndirect && action.listen === undefined && action.waitForItems === undefined && action.verify === undefined) this.#expect(sent)
     if (write) this.#writes++
@@ -152,7 +161,7 @@ export class LeaderRoute {
       this.init.log('reaches the leader again, and no longer sends requests through %p', this.#intermediary)
     }
     this.#intermediary = undefined
-    this.#lost = false
+    this.#lost = this.#hasSearchedInVain = false
     this.#searchAgainAt = -Infinity
   }
 
@@ -266,13 +275,14 @@ export class LeaderRoute {
       this.#ask(leader).then(() => { if (this.#leader === leader) this.reached() }, () => { /* The next search tries again. */ })
     }
     // If no member knows a leader, callers that wait start the next search.
-    this.#find().then(peer => { this.#found(peer) }, () => {}).finally(() => {
+    this.#find().then(peer => { this.#found(peer) }, () => { this.#hasSearchedInVain = this.#lost }).finally(() => {
       this.#searching = false
       this.#searchAgainAt = clock.now() + (this.#intermediary === undefined ? this.#graceMs / 4 : RETRY_LEADER_MS)
     })
   }
 
   #found (peer: PeerId): void {
+    this.#hasSearchedInVain = false
     // The leader was heard again meanwhile.
     if (!this.#needsIntermediary) return
     if (this.#leader?.equals(peer) === true) {

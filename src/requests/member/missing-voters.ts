@@ -1,3 +1,4 @@
+import { MAY_BE_CUT_OFF } from '../../base/group-safety.js'
 import { faultTolerance } from '../../raft/quorum.js'
 import { MAX_ADDRESSES } from '../../mesh/peers/peer-record.js'
 import { describeNode } from '../../mesh/peers/describe-node.js'
@@ -39,6 +40,9 @@ const RECOVER = 'If the voters are gone for good, use "raftmesh recover"'
 /** Most restarted nodes only wait for the others. The ways out can lose data or found a second group, so they need the whole page. */
 const AFTER_RESTART = 'If they are gone, or the group has other voters by now, see docs/operating/lost-majority.md'
 
+/** A recovery would split a group that works. */
+const IF_NOT_CUT_OFF = 'Start the missing voters if they are down. Only if they are gone for good, see docs/operating/lost-majority.md'
+
 const RESTORE_VOTER = 'It listens at the address of a voter, and without that voter the group has no majority. ' +
   'Put its data directory back, or recover the group on a node that has its data: see docs/operating/lost-majority.md'
 
@@ -65,9 +69,12 @@ export function explainVoters (facts: VoterFacts): string {
   if (emptied !== undefined) return `the data of ${facts.successorOf?.(emptied)} is gone. ${RESTORE_VOTER}`
   if (isLost) {
     const list = `${missing.length} of ${voters.length}: ${missing.map(describe).join(', ')}`
-    if (isResuming) return `a majority of its voters is out of reach, so start the missing voters, which are ${list}. ${AFTER_RESTART}`
-    return `a majority of its voters is out of reach. Missing are ${list}. Start the missing voters. ` +
-      `${mayShrinkFurther ? SHRINK : ''}${RECOVER}`
+    const isAlone = missing.length === others.length
+    const lost = `a majority of its voters is out of reach${isAlone ? `, and ${MAY_BE_CUT_OFF}: check its network` : ''}`
+    if (isResuming) return `${lost}, ${isAlone ? 'or' : 'so'} start the missing voters, which are ${list}. ${AFTER_RESTART}`
+    const othersMayWork = halves.every(half => faultTolerance(half, peer => missing.includes(peer)) >= 0)
+    const advice = isAlone && othersMayWork ? IF_NOT_CUT_OFF : `Start the missing voters. ${mayShrinkFurther ? SHRINK : ''}${RECOVER}`
+    return `${lost}. Missing are ${list}. ${advice}`
   }
   const outdated = isResuming ? ' These are the voters that this node knew when it stopped, and the group may have others by now.' : ''
   // A link does not prove that the group runs on that node.

@@ -1,3 +1,4 @@
+import type { OutgoingWrite } from './outgoing-write.js'
 import type { RepeatedWrite } from './repeated-write.js'
 import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { GroupHandle } from '../../engine/index.js'
@@ -26,6 +27,8 @@ export interface RequestOptions {
   readonly once?: WriteId | undefined
   /** See `Propose.round` in command.proto. An intermediary passes it on. */
   readonly round?: number | undefined
+  /** Only a write of this node's own program has it. */
+  readonly outgoing?: OutgoingWrite | undefined
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   /** False: reject with `NotLeaderError` on a follower, and forward nothing. */

@@ -16,6 +16,8 @@ export interface CommandPort {
   /** Returns the most bytes to gather into one request to a peer. Infinity unless the path is slow. */
   slowPathBytes?: (peer: PeerId) => number
   request: (peer: PeerId, body: RequestBody, options: SendOptions) => Promise<Response>
+  /** Whether `request` calls `SendOptions.release`. */
+  readonly callsRelease?: boolean
   /** Absent if the port reaches only one node, so that a request has nowhere else to go. */
   readonly watch?: PeerWatching
 }
@@ -46,6 +48,8 @@ export interface SendOptions {
   readonly downloadMs?: number | undefined
   readonly signal?: AbortSignal
   readonly keys?: KeyRing
+  /** Called right before a stream gets the request. Returns the request to send, or throws to send none. */
+  readonly release?: ((body: RequestBody) => RequestBody) | undefined
 }
 
 /** Returns whether a request may go to another peer while one still has it. Checks and snapshots are too much work to begin twice. */

@@ -6,7 +6,7 @@ import { fromGroup, holderOptions, namesGroup, withGroup, writeWithLease } from 
 import { HttpError } from '../http-errors.js'
 import { durationSchema, queryNumber, waitSchema } from '../schemas.js'
 import { firstNames, moreNames } from '../first-names.js'
-import { grantForHolder, groupOf, renewForHolder } from '../../../requests/handle/outside-holders.js'
+import { grantForHolder, groupOf, renewForHolder, tryLockForHolder } from '../../../requests/handle/outside-holders.js'
 import { groupOfMark } from '../../../recipes/shared/granting-group.js'
 import { lockState } from '../../../recipes/lock/lock-state.js'
 import { numberOfKey, ownPrefix } from '../../../recipes/shared/names.js'
@@ -116,7 +116,7 @@ export const lockEndpoints: readonly Endpoint[] = [
       const name = params.text('name')
       checkMayWrite(call, ownPrefix('lock', name), `acquire the lock "${name}"`)
       const lock = body.wait === 0
-        ? await client.tryLock(name, { ttl: body.ttl, signal })
+        ? await tryLockForHolder(client, name, { ttl: body.ttl, signal })
         : await client.lock(name, { ...body, signal }).catch((error: unknown) => {
           if (error instanceof WaitOverError && error.code !== undefined) return undefined
           throw error instanceof WaitOverError ? new HttpError(409, 'LockedError', error.message) : error
