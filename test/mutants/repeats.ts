@@ -44,6 +44,29 @@ export const repeats = [
       caughtBy: 'test/simulation/nodes/repeats/order.test.ts'
     }
   ]),
+  ...inFile('src/requests/protocol/outgoing-write.ts', [
+    {
+      name: 'withdrawn-after-it-left',
+      bug: 'An aborted write is refused although a copy is under way',
+      find: 'if (this.#underWay > 0)',
+      replace: 'if (false)',
+      caughtBy: 'test/simulation/nodes/alone.test.ts'
+    },
+    {
+      name: 'withdrawn-command-sent',
+      bug: 'A bundle leaves with a command whose caller was told that it is refused',
+      find: 'positions.has(position) ? NOTHING : undefined',
+      replace: 'undefined',
+      caughtBy: 'test/simulation/nodes/alone.test.ts'
+    },
+    {
+      name: 'withdrawn-write-appended',
+      bug: 'A leader appends a write that was refused while it waited in the queue',
+      find: 'if (this.#isWithdrawn)',
+      replace: 'if (false)',
+      caughtBy: 'test/simulation/nodes/alone.test.ts'
+    }
+  ]),
   ...inFile('src/requests/member/command-handlers.ts', [
     {
       name: 'write-passes-returned-one',

@@ -58,7 +58,7 @@ describe('calls during a deploy', { timeout: 600_000 }, () => {
       last.call('lock', { namespace, name: 'l' }), last.call('lock', { namespace, name: 'l', wait: 100 }),
       client.set('k', 'w'), client.get('k'), client.lock('l'), client.lock('l', { wait: 100 })
     ].map(messageOf))
-    const advice = [...gone.map(({ name }) => name), 'Start the missing voters', 'minVoters: 1 (--min-voters 1)', 'raftmesh recover']
+    const advice = [...gone.map(({ name }) => name), 'may be the one that is cut off', 'Start the missing voters', 'lost-majority.md']
     expect(messages.filter(message => !advice.every(part => message.includes(part)))).toEqual([])
   })
 

@@ -258,7 +258,7 @@ export class ClientRouting {
       const isSame = (failed.length === 1 || message.length > LONG_MESSAGE) && stated !== undefined && reason === reasonOf(stated)
       return `peer ${key}: ${isSame ? 'the same' : message}`
     })
-    const isAlone = failed.length > 1 && [...this.#records.values()].every(({ problem }) => problem?.isLost === true)
+    const isAlone = failed.length > 1 && [...this.#records.values()].every(({ id, problem }) => problem?.isLost ?? this.isSilent(id))
     const hint = isAlone ? '; this client reaches none of them, so it may be the one that is cut off' : ''
     return listFirst(lines, MAX_REPORTED, '; ', failed.length) + hint
   }

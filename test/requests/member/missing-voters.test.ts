@@ -8,8 +8,20 @@ const explain = (facts: Partial<VoterFacts>): string => explainVoters({
 })
 
 describe('the reason why a group serves no call', () => {
-  it.each([undefined, 'a'])('names the missing voters and the three remedies, with the leader %s', leader => {
-    expect(explain({ leader })).toMatch(/Missing are 2 of 3: web-b, web-c\. Start .*minVoters: 1 \(--min-voters 1\).*raftmesh recover/)
+  const minority = { configuration: { voters: ['a', 'b', 'c', 'd', 'e'], outgoing: [] }, unreachable: ['b', 'c', 'd'] }
+
+  it.each([undefined, 'a'])('says that a member that reaches no voter may be cut off, with the leader %s', leader => {
+    expect(explain({ leader })).toMatch(/may be the one that is cut off: check its network\. Missing are 2 of 3: web-b, web-c\. Start/)
+    expect(explain({ leader })).not.toMatch(/minVoters|recover/)
+  })
+
+  it('keeps the remedies if the others cannot work without this member', () => {
+    expect(explain({ configuration: { voters: ['a', 'b'], outgoing: [] } })).toMatch(/cut off.*minVoters: 1.*raftmesh recover/)
+  })
+
+  it.each([undefined, 'a'])('names the missing voters and the three remedies to a minority, with the leader %s', leader => {
+    expect(explain({ ...minority, leader })).not.toContain('cut off')
+    expect(explain({ ...minority, leader })).toMatch(/Missing are 3 of 5: web-b, web-c, web-d\. Start .*minVoters: 1 \(--min-voters 1\).*raftmesh recover/)
   })
 
   it('counts both halves of a joint configuration', () => {
@@ -22,7 +34,7 @@ describe('the reason why a group serves no call', () => {
   })
 
   it('does not recommend minVoters where it would change nothing', () => {
-    expect(explain({ mayShrinkFurther: false })).toMatch(/Start the missing voters\. If the voters are gone for good/)
+    expect(explain({ ...minority, mayShrinkFurther: false })).toMatch(/Start the missing voters\. If the voters are gone for good/)
   })
 
   it('gives a node that returns only the harmless remedy, and a page for the others', () => {

@@ -1,5 +1,6 @@
 import { drain } from './drain.js'
 import { faultKinds } from './plan.js'
+import { Sockets } from './sockets.js'
 import { World } from './world.js'
 import type { NamespacePlan, Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
@@ -21,15 +22,16 @@ export class Triangle {
   readonly between: SimNode
   readonly cutOff: SimNode
 
-  constructor (plan: Partial<Plan> = {}) {
+  constructor (plan: Partial<Plan> = {}, { seed = 1, hasSockets = false } = {}) {
     const every = Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every']
     const network = { meanMs: 1, loss: 0, duplicate: 0, reorder: 0, quiet: 0 }
-    this.world = new World(1, {
+    this.world = new World(seed, {
       plan: {
         nodes: 3, clients: 1, namespaces: [{ ...namespace, hasRoles: true }], drift: 0, network, founded: true, requestMs: REQUEST_MS,
         meetAfterMs: undefined, every, programs: [], ...plan
       }
     })
+    if (hasSockets) this.world.mesh.sockets = new Sockets(this.world)
     const { nodes } = this.world
     const members = nodes.slice(0, 3)
     for (const node of members) {
