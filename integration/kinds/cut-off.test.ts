@@ -1,6 +1,8 @@
 /** A node that reaches nobody, because the other voters have stopped. */
+import { join } from 'node:path'
 import { describe, it, vi } from 'vitest'
 import { KINDS } from '../../test/docs/either-kind.js'
+import { runCli } from '../support/cli-process.js'
 import { ALONE, keepingWarnings, Nodes, WAIT } from './kinds.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
@@ -32,6 +34,8 @@ describe.each(KINDS)('with %s', kind => {
       const response = await http.call('/v1/locks/l', { method: 'POST', body: { ttl: 600_000, wait } })
       expect([response.status, await response.text()]).toEqual([503, expect.stringContaining('cut off from the group')])
     }
+    const { err } = await runCli(['lock', SHOP, 'cli', '--timeout', '200', '--data', join(nodes.directory, 'a'), '--', 'true'])
+    expect(err).toContain('cut off from the group')
 
     await (await nodes.add('createNode', 'b', { listen: [address], logger })).join(SHOP, PAIR)
     await kept

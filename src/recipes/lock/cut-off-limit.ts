@@ -22,7 +22,9 @@ export class CutOffLimit implements Disposable {
   readonly #linked: LinkedSignal
   #timer: Timer | undefined
 
-  constructor (private readonly context: Context, private readonly what: string, caller: AbortSignal | undefined, private readonly wait: number) {
+  constructor (
+    private readonly context: Context, private readonly what: string, caller: AbortSignal | undefined, private readonly wait: number
+  ) {
     this.#linked = new LinkedSignal([caller, this.#cutOff.signal])
     this.#checkAfter(Math.max(wait, CHECK_MS), () => notAcquired(context, what, 'this node is cut off from the group'))
   }

@@ -17,7 +17,7 @@ export function problemOf (group) {
   if (group.waitsFor !== undefined) return { level: 'bad', text: 'The group waits for another one of its name, so nothing can be written' }
   if (otherGroups > 0) return { level: 'bad', text: 'There is a second group under this name. They share no data' }
   if (state === 'forming') return { level: 'warn', text: 'The group is forming' }
-  if (faultTolerance < 0) return { level: 'bad', text: `The majority of the voters is lost, so nothing can be written${why}` }
+  if (faultTolerance < 0) return { level: 'bad', text: `The majority of the voters is lost or out of reach, so this node cannot write${why}` }
   if (unready !== undefined && leader === undefined) return { level: 'bad', text: 'There is no leader, so nothing can be written' }
   if (unready !== undefined) return { level: 'warn', text: `Not ready: ${unready}` }
   const short = members.filter(({ disk }) => disk !== undefined && disk.state !== 'ok')
