@@ -66,7 +66,8 @@ async function queueUp (
     return linked
   }
 
-  using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => notAcquired(context, queue.what, 'the group did not respond in time'))
+  const unanswered = (): Error => notAcquired(context, queue.what, 'the group did not respond in time')
+  using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), unanswered)
   const joining = joinLimit?.signal ?? signal
   const askedAt = clock.now()
   const position = await queue.enter(turn.value, turn, { ttl, signal: joining })

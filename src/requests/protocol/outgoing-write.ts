@@ -28,7 +28,7 @@ export class OutgoingWrite {
     return true
   }
 
-  /** Returns what is left of a copy, which must leave in the same turn. Throws if the whole write is withdrawn. Nobody waits for it then. */
+  /** Returns what is left of a copy, which must leave in the same turn. Throws if the whole write is withdrawn. */
   release (write: PendingWrite): PendingWrite {
     if (this.#isWithdrawn) throw new Error('The write was withdrawn before it was sent')
     this.#underWay++
