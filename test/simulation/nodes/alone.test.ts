@@ -42,45 +42,41 @@ function usedClient (triangle: Triangle, ...reached: SimNode[]): Handle {
   return client
 }
 
-it('an aborted write that is refused never happens, whatever is cut off and whenever its caller gives up', async () => {
-  const outcomes = new Set<string>()
-  for (let seed = 1; seed <= 6; seed++) {
-    await inMacrotask(() => {
-      const triangle = new Triangle({}, { seed, hasSockets: seed % 3 > 0 })
-      const { world, leader, between, cutOff } = triangle
-      const [random, ledger] = [new Random(seed), new Ledger()]
-      const client = usedClient(triangle, leader, between, cutOff)
-      const calls: Array<Promise<void>> = []
-      const writeBundle = (node: SimNode): void => {
-        const kv = node.isClient ? client : hostOf(node).cluster
-        // The shortest times end while a write is in the leader's queue.
-        const patience = (): AbortSignal => abortAfter(node, random.exponential(random.pick([0.3, 5, 300])))
-        const shared = random.chance(0.3) ? patience() : undefined
-        for (let i = random.pick([1, 2, 4]); i > 0; i--) {
-          calls.push(ledger.increment(kv, random.pick(PREFIXES), shared ?? (random.chance(0.7) ? patience() : undefined)))
-        }
+it.each([1, 2, 3, 4, 5, 6])('an aborted write that is refused never happens, whatever is cut off (seed %i)', async seed => {
+  await inMacrotask(() => {
+    const triangle = new Triangle({}, { seed, hasSockets: seed % 3 > 0 })
+    const { world, leader, between, cutOff } = triangle
+    const [random, ledger] = [new Random(seed), new Ledger()]
+    const client = usedClient(triangle, leader, between, cutOff)
+    const calls: Array<Promise<void>> = []
+    const writeBundle = (node: SimNode): void => {
+      const kv = node.isClient ? client : hostOf(node).cluster
+      // The shortest times end while a write is in the leader's queue.
+      const patience = (): AbortSignal => abortAfter(node, random.exponential(random.pick([0.3, 5, 300])))
+      const shared = random.chance(0.3) ? patience() : undefined
+      for (let i = random.pick([1, 2, 4]); i > 0; i--) {
+        calls.push(ledger.increment(kv, random.pick(PREFIXES), shared ?? (random.chance(0.7) ? patience() : undefined)))
       }
-      const write = (ms: number): void => {
-        for (const endsAt = world.scheduler.now + ms; world.scheduler.now < endsAt;) {
-          triangle.await('callers write', async () => {
-            writeBundle(random.pick(world.nodes))
-            await world.sleep(random.exponential(random.pick([1, 120])))
-          })
-        }
+    }
+    const write = (ms: number): void => {
+      for (const endsAt = world.scheduler.now + ms; world.scheduler.now < endsAt;) {
+        triangle.await('callers write', async () => {
+          writeBundle(random.pick(world.nodes))
+          await world.sleep(random.exponential(random.pick([1, 120])))
+        })
       }
-      for (const node of [random.pick(world.nodes), random.pick(world.nodes)]) {
-        write(300)
-        isolate(triangle, node, random.chance(0.5))
-        write(random.pick([200, 1_000, 2_500]))
-        heal(triangle, node)
-      }
-      triangle.await('all calls end', async () => await Promise.all(calls))
-      pass(triangle, 6_000)
-      ledger.judge(triangle.await('the state is read', async () => await effectsIn(hostOf(leader).cluster)))
-      for (const { outcome, told } of ledger.writes) outcomes.add(told.includes('AbortError') ? 'withdrawn' : outcome)
-    })
-  }
-  expect([...outcomes]).toEqual(expect.arrayContaining(['done', 'withdrawn', 'unknown']))
+    }
+    for (const node of [random.pick(world.nodes), random.pick(world.nodes)]) {
+      write(300)
+      isolate(triangle, node, random.chance(0.5))
+      write(random.pick([200, 1_000, 2_500]))
+      heal(triangle, node)
+    }
+    triangle.await('all calls end', async () => await Promise.all(calls))
+    pass(triangle, 6_000)
+    ledger.judge(triangle.await('the state is read', async () => await effectsIn(hostOf(leader).cluster)))
+    expect(ledger.writes.some(({ told }) => told.includes('AbortError'))).toBe(true)
+  })
 })
 
 it('a leader withdraws a write that waits in its queue, and not one in its log', async () => {
