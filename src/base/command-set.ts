@@ -28,7 +28,7 @@ import type { Configuration } from '../raft/types.js'
  *     Streamed snapshots.
  * 15. The built-in machine as a kind in the policy. The founding time of a group, and its wait for another group of its name.
  *     The floors of versions and of appended keys, and appended keys that are text. Writes that keep the lease or the expiry of their key.
- *     Ids that count as long as their item is in the queue. Appends with a ttl.
+ *     Ids that count as long as their item is in the queue. Appends with a ttl. Offers, by which a voter commits before its leader.
  */
 export const COMMAND_SET = 15
 
@@ -43,7 +43,7 @@ export const NEEDED_SETS = {
   kvCommands: 4, dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, followedJobs: 7, keyedJobs: 7,
   machineKind: 8, sequenceFloor: 9, itemTimes: 10, uncountedTimes: 11, recoveryVerdicts: 11, deadRules: 12, fingerprints: 13,
   streamedSnapshots: 14,
-  builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15
+  builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15, offers: 15
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

@@ -3,7 +3,7 @@ import { decodeConfiguration } from './configuration.js'
 import { becomeFollower } from './roles.js'
 import type { ConfigurationAt } from './configuration-history.js'
 import type { RaftState } from './state.js'
-import type { Append, AppendReply, Commit, Entry, Heartbeat, InstallSnapshot, MemberId, SnapshotMeta } from './types.js'
+import type { Append, AppendReply, Commit, Entry, Heartbeat, InstallSnapshot, MemberId, Offer, SnapshotMeta } from './types.js'
 
 /** Handles the messages of the leader (Raft §5.3, §7). */
 
@@ -77,12 +77,17 @@ function configurationsIn (entries: readonly Entry[], from: number): Configurati
 export function onHeartbeat (s: RaftState, m: Heartbeat): void {
   hearLeader(s, m.from)
   s.log.commitTo(m.commit)
-  s.respond({ type: 'heartbeat-reply', from: s.id, to: m.from, term: s.term, read: m.read })
+  s.respond({ type: 'heartbeat-reply', from: s.id, to: m.from, term: s.term, read: m.read, stored: s.log.stored })
 }
 
 export function onCommit (s: RaftState, m: Commit): void {
   hearLeader(s, m.from)
   s.log.commitTo(m.commit)
+}
+
+export function onOffer (s: RaftState, m: Offer): void {
+  hearLeader(s, m.from)
+  s.offered = Math.max(s.offered, m.index)
 }
 
 export function onInstallSnapshot (s: RaftState, m: InstallSnapshot): void {

@@ -69,6 +69,10 @@ export class Progress {
   sentCommit = 0
   /** Highest read round that the member has confirmed. */
   ackedRound = 0
+  /** Last index that the member had synced when it confirmed `ackedRound`, or Infinity. Its entries need not be the leader's. */
+  stored = Infinity
+  /** Indexes that callers on the member wait for, and that the leader has not synced yet. Ascending. */
+  readonly awaited: number[] = []
   /** Tick at which the last message of the member arrived. */
   heardAt: number
   /** No reply has arrived yet, and `heardAt` is only the tick at which this leader began to wait for one. */

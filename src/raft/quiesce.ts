@@ -150,6 +150,8 @@ export const isFarewell = (s: RaftState, m: Message): boolean => m.type === 'pre
  */
 function sleepsThrough (s: RaftState, m: Message): boolean {
   if (s.isLeader && isFarewell(s, m)) return true
+  // An offer is late, or its entries follow and wake this member.
+  if (m.type === 'offer') return m.term === s.term
   if (m.type !== 'heartbeat-reply') return false
   if (!s.isLeader) return m.term === s.term || (m.term < s.term && isVoter(s.configuration, m.from))
   return m.term === s.term && m.read > 0 && s.tracker.get(m.from)?.unreachable !== true

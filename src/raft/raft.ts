@@ -1,13 +1,14 @@
 import { assert, assertIndex, fail } from './assert.js'
 import { membersOf } from './configuration.js'
 import { seekLeader, campaign, onPreVote, onPreVoteReply, onVote, onVoteReply, refuseVote, tally, tickElection } from './election.js'
-import { answerStaleLeader, onAppend, onCommit, onEarlierSnapshot, onHeartbeat, onInstallSnapshot } from './follower.js'
+import { answerStaleLeader, onAppend, onCommit, onEarlierSnapshot, onHeartbeat, onInstallSnapshot, onOffer } from './follower.js'
 import { MARK } from './mark.js'
 import { afterCommit, changeMembers } from './membership.js'
+import { awaitLast, commitOffered, offerAwaited } from './offers.js'
 import { canQuiesce, greet, hearMember, isFarewell, loseMember, onQuiesce, quiesce, wake, wakeFor, wakeToWork } from './quiesce.js'
 import {
-  confirmReads, isRoundPartial, loseReader, onReadIndexReply, onReadIndexRequest, readIndex, releaseEarlyReads, tickEarlyReads,
-  tickForwarded
+  confirmReads, isRoundPartial, loseReader, onReadIndexReply, onReadIndexRequest, readIndex, releaseEarlyReads, releaseOfferedReads,
+  tickForwarded, tickStuckReads
 } from './read-index.js'
 import {
   advanceCommit, appendOwn, firstUnsent, onAppendReply, onFetched, onHeartbeatReply, onOwnStored, onSnapshotFailed, onSnapshotSent,
@@ -67,6 +68,7 @@ export class Raft implements Core {
   get term (): number { return this.#s.term }
   get leader (): MemberId | undefined { return this.#s.leader }
   get commit (): number { return this.#s.log.commit }
+  get offered (): number { return this.#s.offered }
   get firstIndex (): number { return this.#s.log.prevIndex + 1 }
   get lastIndex (): number { return this.#s.log.lastIndex }
   get lastTerm (): number { return this.#s.log.lastTerm }
@@ -116,6 +118,7 @@ export class Raft implements Core {
       case 'commit':
       case 'heartbeat':
       case 'install-snapshot':
+      case 'offer':
       case 'quiesce':
         answerStaleLeader(s, m.from)
         return
@@ -159,6 +162,7 @@ export class Raft implements Core {
         if (m.from === s.transfer?.target && !m.rejected) continueTransfer(s)
         break
       case 'commit': onCommit(s, m); break
+      case 'offer': onOffer(s, m); break
       case 'heartbeat': onHeartbeat(s, m); break
       case 'heartbeat-reply': onHeartbeatReply(s, m); break
       case 'install-snapshot': onInstallSnapshot(s, m); break
@@ -169,7 +173,7 @@ export class Raft implements Core {
     }
   }
 
-  /** Lets a leader commit entries and confirm reads after anything has changed. */
+  /** Commits entries and answers reads after anything has changed. */
   #settle (): void {
     const s = this.#s
     while (s.isLeader && advanceCommit(s)) {
@@ -177,8 +181,11 @@ export class Raft implements Core {
       releaseEarlyReads(s)
       afterCommit(s)
     }
-    if (!s.isLeader) return
-    confirmReads(s)
+    if (s.isLeader) confirmReads(s)
+    else if (s.offered > 0) {
+      commitOffered(s)
+      if (s.reads.forwardedCount > 0) releaseOfferedReads(s)
+    }
   }
 
   tick (now: number): void {
@@ -209,7 +216,7 @@ export class Raft implements Core {
       return
     }
     tickTransfer(s)
-    tickEarlyReads(s)
+    tickStuckReads(s)
     s.tracker.dismiss(s.configuration, s.configurations.effective.index, s.ticks)
     if (++s.heartbeatElapsed < s.options.heartbeatTicks) return
     s.heartbeatElapsed = 0
@@ -222,6 +229,8 @@ export class Raft implements Core {
     assert(data.length > 0, 'a proposal needs at least one command')
     return this.#append('command', data, time, notes)
   }
+
+  awaitLast (member: MemberId): void { awaitLast(this.#s, member) }
 
   mark (time: number, data: Uint8Array = MARK): Proposed { return this.#append('noop', [data], time) }
 
@@ -420,6 +429,7 @@ export class Raft implements Core {
     if (s.role === 'candidate') tally(s)
     if (s.isLeader) onOwnStored(s)
     this.#settle()
+    if (s.isLeader) offerAwaited(s)
   }
 
   applied (index: number): void { this.#s.log.appliedTo(index) }

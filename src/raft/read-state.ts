@@ -1,7 +1,8 @@
 import type { MemberId } from './types.js'
 
-interface WaitingRead { readonly from: MemberId, readonly context: number, readonly index: number, readonly round: number }
-export interface ForwardedReads { readonly request: number, readonly contexts: number[], age: number }
+export interface WaitingRead { readonly from: MemberId, readonly context: number, readonly index: number, readonly round: number }
+/** `offered`: the leader has replied with this index as an offer, and it is not committed here yet. */
+export interface ForwardedReads { readonly request: number, readonly contexts: number[], age: number, offered?: number }
 
 /** The reads that wait on one member, and the heartbeat rounds that confirm them. The protocol is in read-index.ts. */
 export class ReadState {
@@ -19,6 +20,8 @@ export class ReadState {
   #waiting: WaitingRead[] = []
   /** Reads that reached the leader before it committed an entry of its term. */
   early: Array<{ from: MemberId, context: number, at: number }> = []
+  /** Confirmed reads whose index was offered, and is not committed on the leader yet. `at` is in ticks. */
+  held: Array<WaitingRead & { readonly at: number }> = []
   /** Reads that a follower has forwarded to the leader, by the context of the request. */
   readonly forwarded = new Map<number, ForwardedReads>()
   /** The request that has not left yet. New reads join it. */
@@ -29,7 +32,8 @@ export class ReadState {
   /** Requests are numbered from a random start, so that a late reply to a request from before a restart matches none of the new ones. */
   constructor (random: () => number) { this.#nextRequest = Math.floor(random() * 2 ** 52) }
 
-  get waiting (): number { return this.#waiting.length + this.early.length }
+  get waiting (): number { return this.#waiting.length + this.early.length + this.held.length }
+  get needsRound (): boolean { return this.#waiting.length > 0 }
 
   nextRequest (): number { return this.#nextRequest++ }
 
@@ -55,13 +59,14 @@ export class ReadState {
 
   /** Forgets the rounds of this term. Returns the reads that were waiting for them. */
   reset (): ReadonlyArray<{ from: MemberId, context: number }> {
-    const waiting = [...this.#waiting, ...this.early]
+    const waiting = [...this.held, ...this.#waiting, ...this.early]
     this.round = this.confirmed = this.fullRound = 0
     this.quickest.clear()
     this.leaseStart = -Infinity
     this.#starts = []
     this.#waiting = []
     this.early = []
+    this.held = []
     return waiting
   }
 

@@ -77,10 +77,10 @@ function sendNext (s: RaftState, p: Progress): boolean {
   return p.state === 'replicate'
 }
 
-/** Sends the commit index to a follower, unless an earlier message had it. */
+/** Sends the commit index to a follower, unless an earlier message had it or has offered it. */
 export function sendCommit (s: RaftState, p: Progress): void {
   const commit = Math.min(p.match, s.log.commit)
-  if (p.sentCommit >= commit) return
+  if (p.sentCommit >= commit || (s.tracker.offers.get(p.id) ?? 0) >= commit) return
   s.send({ type: 'commit', from: s.id, to: p.id, term: s.term, commit })
   p.sentCommit = commit
 }
@@ -189,6 +189,7 @@ export function onHeartbeatReply (s: RaftState, m: HeartbeatReply): void {
   if (!s.isLeader || p === undefined) return
   if (m.read > s.reads.round) fail(`${m.from} answered the read round ${m.read}, but only ${s.reads.round} were started in this term`)
   hear(s, p)
+  if (m.read >= p.ackedRound) p.stored = m.stored ?? Infinity
   p.answered(m.read)
   if (m.read >= s.reads.fullRound && s.reads.confirmed < s.reads.fullRound) s.reads.quickest.add(m.from)
   if (!p.takeRetry()) return

@@ -21,6 +21,7 @@ function enterTerm (s: RaftState, term: number): void {
   s.term = term
   s.vote = undefined
   s.termLeader = undefined
+  s.offered = 0
   s.log.generation++
 }
 

@@ -43,6 +43,9 @@ export class RaftState {
   /** Fewest ticks that this member leaves to others before such a try. */
   hintPatience = 0
 
+  /** Highest index that the leader of this term has offered to this member. 0: none. */
+  offered = 0
+
   /** The replies to this candidate or pre-candidate. True: the member has granted its vote. */
   readonly votes = new Map<MemberId, boolean>()
 

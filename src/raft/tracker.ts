@@ -9,6 +9,8 @@ export class Tracker {
   readonly #byId = new Map<MemberId, Progress>()
   /** Sorted by id, so that the order in which messages leave is the same in every run. */
   all: readonly Progress[] = []
+  /** Highest index offered to each voter. It outlasts the voter's progress, which may be dismissed before the offer is committed here. */
+  readonly offers = new Map<MemberId, number>()
   #voters: readonly Progress[] = []
   #outgoing: readonly Progress[] = []
 

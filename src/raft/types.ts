@@ -113,7 +113,10 @@ export interface Heartbeat extends Base { readonly type: 'heartbeat', readonly c
  * of all frames under light load. If the message is lost, the next append or heartbeat carries the index.
  */
 export interface Commit extends Base { readonly type: 'commit', readonly commit: number }
-export interface HeartbeatReply extends Base { readonly type: 'heartbeat-reply', readonly read: number }
+/** The leader has synced its log up to `index`, and makes a majority with the receiver. It gets no response. See offers.ts. */
+export interface Offer extends Base { readonly type: 'offer', readonly index: number }
+/** `stored`: the last index that the sender has synced. Absent if it does not say. */
+export interface HeartbeatReply extends Base { readonly type: 'heartbeat-reply', readonly read: number, readonly stored?: number }
 /** Offers a received and verified snapshot to the core. The engine of the receiver creates this message, so it never travels. */
 export interface InstallSnapshot extends Base { readonly type: 'install-snapshot', readonly meta: SnapshotMeta }
 export interface TimeoutNow extends Base { readonly type: 'timeout-now' }
@@ -121,14 +124,15 @@ export interface TimeoutNow extends Base { readonly type: 'timeout-now' }
  * A follower asks its leader for a read index. `context` is never used twice: it is a counter that starts at a random number in each run.
  */
 export interface ReadIndexRequest extends Base { readonly type: 'read-index', readonly context: number }
+/** `index` is committed, unless `isOffer` says that it is an {@link Offer}. */
 export interface ReadIndexReply extends Base {
-  readonly type: 'read-index-reply', readonly context: number, readonly index: number, readonly refused: boolean
+  readonly type: 'read-index-reply', readonly context: number, readonly index: number, readonly refused: boolean, readonly isOffer?: true
 }
 /** The leader stops its heartbeats. A follower stops ticking if its term, last index and commit index are the same as in this message. */
 export interface Quiesce extends Base { readonly type: 'quiesce', readonly commit: number }
 
 export type Message =
-  | PreVote | PreVoteReply | Vote | VoteReply | Append | AppendReply | Commit | Heartbeat | HeartbeatReply
+  | PreVote | PreVoteReply | Vote | VoteReply | Append | AppendReply | Commit | Offer | Heartbeat | HeartbeatReply
   | InstallSnapshot | TimeoutNow | ReadIndexRequest | ReadIndexReply | Quiesce
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
@@ -157,9 +161,13 @@ export interface StorageWrite {
 /** A request to read entries that are no longer in memory: at most `maxBytes`, starting at `from`. Pass them to `fetched()`. */
 export interface LogFetch { readonly to: MemberId, readonly from: number, readonly maxBytes: number }
 
-/** With `index`, the read can be answered when that index is applied. With `refused`, the read was not served and can be retried. */
+/**
+ * With `index`, which is always committed, the read can be answered when that index is applied. With `refused`, the read was not served and
+ * can be retried. With `isHeld`, a quorum has confirmed this leader, but the index waits for an offer: one of the other results follows.
+ */
 export type ReadResult =
   | { readonly context: number, readonly index: number }
+  | { readonly context: number, readonly isHeld: true }
   | { readonly context: number, readonly refused: 'no-leader' | 'leader-changed' | 'not-ready' }
 
 export interface SoftState { readonly role: Role, readonly term: number, readonly leader?: MemberId }
@@ -215,6 +223,8 @@ export interface RaftOptions {
   readonly closes?: (policy: string | undefined) => boolean
   /** Returns whether a member with an empty log should get a snapshot, although the leader still has all entries. Default: never. */
   readonly prefersSnapshot?: () => boolean
+  /** Returns whether a voter knows offers, and can be expected to store entries now. Default: never. */
+  readonly mayOffer?: (member: MemberId, configuration: Configuration) => boolean
 }
 
 /** The state that storage has loaded at start. */
@@ -342,6 +352,8 @@ export interface Core {
   tick: (now: number) => void
   /** Appends one entry for each of `data`, all or none. The result's index is that of the last one. `notes[i]` is for `data[i]`. */
   propose: (data: readonly Uint8Array[], time: number, notes?: ReadonlyArray<Entry['note']>) => Proposed
+  /** Reports that a caller on `member` waits for the entry that was proposed last. The member gets an {@link Offer} of it if it may. */
+  awaitLast: (member: MemberId) => void
   /**
    * Appends a new configuration. It is a joint one if more than one voter changes. `expectedIndex`: refuse the change unless the present
    * configuration is the one at this index. `policy` and `commandSet` replace those of the group. `changes` may then be empty.
@@ -428,6 +440,8 @@ export interface Core {
   readonly term: number
   readonly leader: MemberId | undefined
   readonly commit: number
+  /** Highest index that this member was offered in this term, because one of its callers waits for it. 0: none. */
+  readonly offered: number
   /** Returns the unapplied entries after the index `after`, committed or not. Leader only. */
   unapplied: (after: number) => UnappliedLog
   readonly firstIndex: number

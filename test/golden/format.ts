@@ -28,6 +28,7 @@ export function formatMessage (m: Message): string {
     case 'heartbeat': return `${head} commit ${m.commit} read ${m.read}`
     case 'heartbeat-reply': return `${head} read ${m.read}`
     case 'install-snapshot': return `${head} ${m.meta.index}/${m.meta.term} ${formatConfiguration(m.meta.configuration)} of ${m.meta.configurationIndex}`
+    case 'offer': return `${head} index ${m.index}`
     case 'timeout-now': return head
     case 'read-index': return `${head} context ${m.context}`
     case 'read-index-reply': return `${head} context ${m.context} ${m.refused ? 'refused' : `index ${m.index}`}`
@@ -61,7 +62,7 @@ export function formatReady (ready: Ready): string[] {
   }
   for (const message of messages) lines.push(`send ${formatMessage(message)}`)
   if (committed.length > 0) lines.push(`apply ${formatEntries(committed)}`)
-  for (const read of reads) lines.push('refused' in read ? `read ${read.context} refused: ${read.refused}` : `read ${read.context} at ${read.index}`)
+  for (const read of reads) lines.push(`read ${read.context} ${'refused' in read ? `refused: ${read.refused}` : 'index' in read ? `at ${read.index}` : 'held'}`)
   for (const fetch of fetches) lines.push(`fetch from ${fetch.from} for ${fetch.to}`)
   for (const member of snapshots) lines.push(`snapshot for ${member}`)
   return lines

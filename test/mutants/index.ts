@@ -4,6 +4,7 @@ import { groups } from './groups.js'
 import { membership } from './membership.js'
 import type { Mutant } from './mutant.js'
 import { clients, engine, formation, storage } from './nodes.js'
+import { offers } from './offers.js'
 import { reads } from './reads.js'
 import { recipes } from './recipes.js'
 import { repeats } from './repeats.js'
@@ -17,6 +18,7 @@ export const areas: ReadonlyArray<{ readonly title: string, readonly mutants: re
   { title: 'Membership', mutants: membership },
   { title: 'Snapshots', mutants: snapshots },
   { title: 'Reads and quiet groups', mutants: reads },
+  { title: 'Offers', mutants: offers },
   { title: 'Engine', mutants: engine },
   { title: 'Storage and state machine', mutants: storage },
   { title: 'Damage', mutants: damage },

@@ -11,7 +11,7 @@ export interface Mutant {
   readonly find: string
   readonly replace: string
   /** The simulation suite that catches the bug, or the path of a test if no suite can. */
-  readonly caughtBy: 'core' | 'reads' | 'operator' | 'nodes' | 'leases' | 'repeats' | 'streams' | 'results' | 'platform' | 'homes' | `test/${string}.test.ts`
+  readonly caughtBy: 'core' | 'reads' | 'offers' | 'operator' | 'nodes' | 'leases' | 'repeats' | 'streams' | 'results' | 'platform' | 'homes' | `test/${string}.test.ts`
   /** If the seed in catchers.json misses the bug, one of the seeds from 1 to this one must catch it. */
   readonly seeds?: number
 }

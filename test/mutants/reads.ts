@@ -5,8 +5,8 @@ export const reads = [
     {
       name: 'read-joins-earlier-round',
       bug: 'A round of heartbeats confirms a read that came after the round began',
-      find: 'reads.wait(from, context, log.commit, reads.round + 1)',
-      replace: 'reads.wait(from, context, log.commit, inFlight ? reads.round : reads.round + 1)',
+      find: 'reads.wait(from, context, index, reads.round + 1)',
+      replace: 'reads.wait(from, context, index, inFlight ? reads.round : reads.round + 1)',
       caughtBy: 'core',
       seeds: 1000
     },

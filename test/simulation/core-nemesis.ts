@@ -37,6 +37,8 @@ export class CoreNemesis {
     world.every(every.stall ?? Infinity, () => this.stall())
     world.every(every.block ?? Infinity, () => this.block())
     world.every(every.lateAppends ?? Infinity, () => this.delayAppends())
+    world.every(every.lateAcks ?? Infinity, () => this.delayAcks())
+    world.every(every.fullDisk ?? Infinity, () => this.fillDisk())
   }
 
   /** Call this when a membership change begins, which is the worst moment to lose the leader. */
@@ -144,6 +146,23 @@ export class CoreNemesis {
     network.appendLagMs = random.next() * plan.electionTicks * TICK_MS / 2
     world.trace(() => `appends take ${network.appendLagMs.toFixed(0)} ms more`)
     this.outage(() => { network.appendLagMs = 0 })
+  }
+
+  /** Lets voters commit offers long before their leader does. */
+  private delayAcks (): void {
+    const { world } = this
+    const { plan, random, network } = world
+    network.ackLagMs = random.next() * 3 * plan.electionTicks * TICK_MS
+    world.trace(() => `acknowledgements take ${network.ackLagMs.toFixed(0)} ms more`)
+    this.outage(() => { network.ackLagMs = 0 })
+  }
+
+  private fillDisk (): void {
+    const { world } = this
+    const { id } = world.random.pick(world.nodes)
+    world.network.full.add(id)
+    world.trace(() => `the disk of ${id} is full`)
+    this.outage(() => { world.network.full.delete(id) })
   }
 
   /** Delays all messages to a node, from it, or both, by about the length of an election. */

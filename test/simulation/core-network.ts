@@ -11,6 +11,10 @@ export class CoreNetwork {
   private readonly slowed = new Map<string, number>()
   /** Additional latency of all appends, in ms. Real links have a lane for them, so other messages overtake. */
   appendLagMs = 0
+  /** Additional latency of all acknowledgements, in ms. */
+  ackLagMs = 0
+  /** Members that drop the entries that they get, as the engine does on a full disk. */
+  readonly full = new Set<MemberId>()
   private healed = false
 
   constructor (
@@ -42,7 +46,8 @@ export class CoreNetwork {
     this.healed = true
     this.cut.clear()
     this.slowed.clear()
-    this.appendLagMs = 0
+    this.appendLagMs = this.ackLagMs = 0
+    this.full.clear()
   }
 
   /** Returns whether a message that is sent now gets lost. */
@@ -60,9 +65,9 @@ export class CoreNetwork {
 
   send (message: Message): void {
     const { from, to } = message
-    if (this.loses(from, to)) return
+    if (this.loses(from, to) || (this.full.has(to) && message.type === 'append' && message.entries.length > 0)) return
     const copies = !this.healed && this.random.chance(this.plan.network.duplicate) ? 2 : 1
-    const lag = message.type === 'append' ? this.appendLagMs : 0
+    const lag = message.type === 'append' ? this.appendLagMs : message.type === 'append-reply' ? this.ackLagMs : 0
     for (let i = 0; i < copies; i++) {
       // Messages that are in flight still arrive after a cut. Such late messages cause stale reads.
       this.scheduler.after(this.delay() + (this.slowed.get(`${from}>${to}`) ?? 0) + lag, () => this.deliver(message))

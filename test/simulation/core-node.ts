@@ -78,6 +78,7 @@ export class CoreNode implements NodeView {
       leaseMs: leaseMs(plan),
       ...plan.limits,
       prefersSnapshot: () => plan.prefersSnapshots === true,
+      mayOffer: () => plan.offers === true,
       random: random.fork().next
     }
     this.raft = new Raft(this.options, initial)
@@ -191,6 +192,10 @@ export class CoreNode implements NodeView {
     const result = this.raft.propose(ids.map(id => command(id, bytes)), this.wallTime)
     this.world.trace(() => `${this.id} propose ${ids.join(',')}: ${result.ok ? `at ${result.index}` : result.reason}`)
     if (result.ok) this.callers.wrote(ids, result.index, result.term)
+    if (result.ok && this.world.plan.offers === true) {
+      const { voters, learners } = this.raft.status().configuration
+      this.raft.awaitLast(this.world.random.pick([...voters, ...learners]))
+    }
     this.soon()
     return result.ok
   }

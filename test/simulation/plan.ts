@@ -21,6 +21,8 @@ export interface Plan {
   readonly gatherMs: number
   /** Whether a member with an empty log gets a snapshot also from a leader that has the whole log. */
   readonly prefersSnapshots?: boolean
+  /** Whether leaders make offers. Random members then wait for the writes. */
+  readonly offers?: boolean
   readonly limits: {
     readonly maxAppendBytes: number
     readonly maxInflight: number
@@ -49,6 +51,9 @@ export interface Plan {
     readonly stall?: number
     readonly block?: number
     readonly lateAppends?: number
+    /** Only {@link drawOffersPlan} draws these. */
+    readonly lateAcks?: number
+    readonly fullDisk?: number
   }
   readonly outageMs: number
   /** Probability that the end of a partition starts another one, which cuts off the current leader. */
@@ -149,6 +154,30 @@ export function drawReadsPlan (random: Random): Plan {
       lateAppends: every(0.3, 10, 40)
     },
     outageMs: random.int(10, 40) * TICK_MS
+  }
+}
+
+/**
+ * Draws a run of the suite `offers`. Acknowledgements often take far longer than other messages, so voters commit long before their leader,
+ * while all members read.
+ */
+export function drawOffersPlan (random: Random): Plan {
+  const every = (absent: number, low: number, high: number): number => random.chance(absent) ? Infinity : random.int(low, high) * TICK_MS
+  const plan = random.chance(0.5) ? drawReadsPlan(random) : drawPlan(random)
+  return {
+    ...plan,
+    offers: true,
+    founders: random.pick([2, 3, 3, 3, 3, 4]),
+    learners: random.int(0, 1),
+    leaseReads: random.chance(0.1),
+    every: {
+      ...plan.every,
+      read: Math.min(plan.every.read, every(0.2, 1, 2)),
+      change: Math.min(plan.every.change, every(0.6, 10, 40)),
+      lateAppends: every(0.5, 10, 40),
+      lateAcks: every(0.1, 5, 30),
+      fullDisk: every(0.5, 20, 60)
+    }
   }
 }
 

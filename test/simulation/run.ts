@@ -1,5 +1,5 @@
 import { CoreWorld } from './core-world.js'
-import { drawReadsPlan } from './plan.js'
+import { drawOffersPlan, drawReadsPlan } from './plan.js'
 import { Random } from './random.js'
 import { digestOf, failedRun, tailOf } from './replay.js'
 import type { RunOptions, RunResult } from './core-world.js'
@@ -18,6 +18,11 @@ export function runSeed (seed: number, options: RunOptions = {}): RunResult {
 /** Runs one seed of the suite `reads`. */
 export function runReads (seed: number, options: RunOptions = {}): RunResult {
   return runSeed(seed, { ...options, plan: drawReadsPlan(new Random(~seed)) })
+}
+
+/** Runs one seed of the suite `offers`. */
+export function runOffers (seed: number, options: RunOptions = {}): RunResult {
+  return runSeed(seed, { ...options, plan: drawOffersPlan(new Random(~seed)) })
 }
 
 function tail (seed: number, options: RunOptions): string {

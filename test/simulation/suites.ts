@@ -48,6 +48,17 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'offers',
+    seeds: 50,
+    longSeeds: 5_000,
+    share: 2,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const { runOffers } = await import('./run.js')
+      return runOffers(seed)
+    }
+  },
+  {
     name: 'nodes',
     seeds: 12,
     longSeeds: 5_000,

@@ -16,7 +16,11 @@ export interface ConfigurationOptions extends WaitOptions {
 /** The note for the first entry of a proposal: see `Entry.note`. The proposal is refused unless this member leads in `term`. */
 export interface Note { readonly bytes: Uint8Array, readonly term: number }
 
-export interface ProposeOptions extends WaitOptions { readonly note?: Note | undefined }
+export interface ProposeOptions extends WaitOptions {
+  readonly note?: Note | undefined
+  /** Peers that answer a caller as soon as they have applied these commands. A voter among them gets an offer. */
+  readonly awaitedBy?: readonly string[] | undefined
+}
 
 export interface ShrinkOptions extends WaitOptions {
   /** Last entry that may be removed. */

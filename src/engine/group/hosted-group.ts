@@ -1,4 +1,5 @@
 import { raceSignal } from 'race-signal'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { UnknownOutcomeError } from '../../errors.js'
 import { membersOf } from '../../raft/configuration.js'
 import { FRESH_MARK, MARK } from '../../raft/mark.js'
@@ -8,10 +9,11 @@ import { ApplyLatency } from '../loop/apply-latency.js'
 import { groupLimits, raftOptions, tickPlan } from '../loop/options.js'
 import { ActiveGroup } from './active-group.js'
 import { GroupEventQueue } from './group-events.js'
+import { takesEntries } from './next-leader.js'
 import { endedError } from './proposals.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { StoreCorruptError } from '../../errors.js'
-import type { Core, InitialState, MemberChange, MemberId, RaftStatus, RestingMember, UnappliedLog } from '../../raft/types.js'
+import type { Configuration, Core, InitialState, MemberChange, MemberId, RaftStatus, RestingMember, UnappliedLog } from '../../raft/types.js'
 import type { GroupInit } from '../loop/options.js'
 import type { PeerGroup } from '../loop/peers.js'
 import type { Resting } from '../loop/rest-timer.js'
@@ -69,9 +71,9 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get resting (): object | undefined { return this.#resting }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
-  propose (commands: readonly Uint8Array[], { signal, note }: ProposeOptions = {}): Promise<ProposalResult[]> {
+  propose (commands: readonly Uint8Array[], options?: ProposeOptions): Promise<ProposalResult[]> {
     if (this.#isOver) return Promise.reject(endedError(this.namespace, this.failure))
-    return this.wake().propose(commands, signal, note)
+    return this.wake().propose(commands, options)
   }
 
   inNextTurn (proposer: () => void): void {
@@ -258,7 +260,9 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   #makeCore (state: InitialState | RestingMember): Core {
     const init = this.#init
     const options = raftOptions(this.self, tickPlan(init.timings), init, groupLimits(init), this.#host.random)
-    return new Raft({ ...options, prefersSnapshot: () => this.#prefersSnapshot() }, state)
+    const mayOffer = (member: MemberId, configuration: Configuration): boolean =>
+      commandSetOf(configuration) >= NEEDED_SETS.offers && takesEntries(this.#host.facts, member)
+    return new Raft({ ...options, prefersSnapshot: () => this.#prefersSnapshot(), mayOffer }, state)
   }
 
   #prefersSnapshot (): boolean {

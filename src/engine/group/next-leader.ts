@@ -47,6 +47,11 @@ export function isStalled (nodes: NodeFacts | undefined, member: MemberId): bool
   return nodes?.stalled.has(peerOf(member)) === true || machineFault(nodes, member) !== undefined
 }
 
+/** Returns whether a member can be expected to store and apply new entries. */
+export function takesEntries (nodes: NodeFacts | undefined, member: MemberId): boolean {
+  return !isStalled(nodes, member) && nodes?.shortages.get(peerOf(member)) !== 'full'
+}
+
 /** A node that is short of space or shuts down hands leadership on. A full one refuses writes. */
 function troubleOf (peer: string, { shortages, draining }: NodeFacts): number {
   return shortages.get(peer) === 'full' ? 2 : Number(shortages.has(peer) || draining.has(peer))

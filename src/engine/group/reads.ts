@@ -97,6 +97,12 @@ export class Reads {
     for (const result of results) {
       const batches = this.#rounds.get(result.context)
       if (batches === undefined) continue
+      if ('isHeld' in result) {
+        // The renewal of a lease needs no index, so it must not wait for a commit.
+        for (const batch of batches) if (batch.kind === 'confirmed') answered += this.#settle(batch)
+        this.#rounds.set(result.context, batches.filter(({ kind }) => kind !== 'confirmed'))
+        continue
+      }
       this.#rounds.delete(result.context)
       if ('refused' in result) {
         this.#refused.push(...batches)

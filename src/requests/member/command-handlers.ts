@@ -338,6 +338,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     needsVersion: request.propose?.needsVersion,
     signal: undefined,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
+    sender: peer,
     origin: by
   }
   const field = fieldOf(request, NAMESPACE_FIELDS)

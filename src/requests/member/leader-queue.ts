@@ -67,6 +67,7 @@ interface Admitted extends EntryWrite {
   /** Bytes that it counts for in a shared entry. Infinity: it shares none. */
   readonly size: number
   readonly appendBy: number
+  readonly sender: string | undefined
   readonly needsVersion: number | undefined
   readonly done: (outcome: Proposed) => void
   readonly fail: (error: Error) => void
@@ -100,7 +101,7 @@ export class LeaderQueue {
    */
   add (
     { write, checked }: EntryWrite, waitMs: number,
-    { origin = '', leaseOwner, needsVersion }: Pick<RequestOptions, 'origin' | 'leaseOwner' | 'needsVersion'>
+    { origin = '', sender, leaseOwner, needsVersion }: Pick<RequestOptions, 'origin' | 'sender' | 'leaseOwner' | 'needsVersion'>
   ): Promise<Proposed> {
     const { clock, kv, maxBytes } = this.init
     const now = clock.now()
@@ -128,7 +129,7 @@ export class LeaderQueue {
         }
         const fail = (error: Error): void => { noted?.onEnd?.(); reject(error); end(false) }
         const appendBy = now + waitMs * (1 + TURN_PART)
-        if (this.#admitted.push({ write: entry.write, checked, size, appendBy, needsVersion, done, fail }) === 1) {
+        if (this.#admitted.push({ write: entry.write, checked, size, appendBy, sender, needsVersion, done, fail }) === 1) {
           // A consumer that this write has called will probably send its take in a moment.
           this.#pacer.request(noted?.hasCalled === true && (kv?.consumers?.responseMs ?? Infinity) < MAX_HOLD_MS)
         }
@@ -180,7 +181,8 @@ export class LeaderQueue {
       // Check only now, because a change of leader may have undone a raise during the wait.
       if (kv === undefined && first.needsVersion !== undefined) checkNeededVersion(group, first.needsVersion)
       const all = writes === undefined ? first.write : PendingWrite.join(writes)
-      const [applied] = await group.propose([kv === undefined ? all.bytes : kv.stamp(all)], { note: noteOf(sharing) })
+      const options = { note: noteOf(sharing), awaitedBy: sendersOf(sharing) }
+      const [applied] = await group.propose([kv === undefined ? all.bytes : kv.stamp(all)], options)
       outcomes = writes === undefined ? [all.settle(applied)] : PendingWrite.split(writes, applied)
     } catch (error) {
       for (const { fail } of sharing) fail(error as Error)
@@ -206,6 +208,15 @@ export class LeaderQueue {
     return new BusyError(`${this.group.namespace} is overloaded: its leader gets more writes than it can apply, and ` +
       `${this.#queue.waiting.calls} others wait there. Nothing was written: make fewer calls at a time, or try again after a pause`)
   }
+}
+
+/** Returns the peers that can find their writes in the entry's note. */
+function sendersOf (sharing: readonly Admitted[]): string[] | undefined {
+  let senders: string[] | undefined
+  for (const { sender, checked } of sharing) {
+    if (sender !== undefined && checked !== undefined && senders?.includes(sender) !== true) (senders ??= []).push(sender)
+  }
+  return senders
 }
 
 function withOwner (write: PendingWrite, owner: string): PendingWrite {

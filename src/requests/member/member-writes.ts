@@ -141,7 +141,7 @@ export class MemberWrites {
   /** A write that waits for no command set is queued before this returns, so writes keep their order. */
   async #append (
     group: GroupHandle, open: GroupParts, { write, checked }: EntryWrite, kv: boolean,
-    { origin, leaseOwner, claims, absorbed, needsVersion }: RequestOptions, waitMs: number
+    { origin, sender, leaseOwner, claims, absorbed, needsVersion }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
     const { member, node, options, access: { waitsFor } } = this.init
     if (waitsFor !== undefined) throw givenWayError(member.namespace, waitsFor)
@@ -152,7 +152,7 @@ export class MemberWrites {
     }
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
-    if (!kv) return await open.queue.add({ write, checked }, waitMs, { origin, needsVersion })
+    if (!kv) return await open.queue.add({ write, checked }, waitMs, { origin, sender, needsVersion })
 
     if (absorbed !== undefined && absorbed < (this.init.state()?.absorbedRevision ?? 0)) {
       throw new LeaseNotFoundError(`${member.namespace} has absorbed another group, so the id of the lease may be another holder's`)
@@ -162,7 +162,7 @@ export class MemberWrites {
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = isPromise(checking) ? await checking : checking
     if (known.commands.length === 0) return known.settle()
-    return await open.queue.add({ write: known, checked }, waitMs, { origin, leaseOwner })
+    return await open.queue.add({ write: known, checked }, waitMs, { origin, sender, leaseOwner })
   }
 
   /** Refuses the commands that would end the lease of another holder. */

@@ -15,7 +15,7 @@ import type { SnapshotChunk } from '../../storage/types.js'
  * kinds, which are ignored.
  */
 export const MAJOR = 1
-export const MINOR = 4
+export const MINOR = 5
 /** The minor version of 0.7.0. Older peers are refused, because they may not know the command set that a leader requires. */
 export const LEAST_MINOR = 4
 

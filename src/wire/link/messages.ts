@@ -46,7 +46,8 @@ const kinds = {
   'read-index': 10,
   'read-index-reply': 11,
   quiesce: 12,
-  commit: 13
+  commit: 13,
+  offer: 14
 } as const
 
 type WireType = keyof typeof kinds
@@ -122,6 +123,10 @@ function toWire (m: Message): RaftMessage {
       break
     case 'heartbeat-reply':
       wire.context = m.read
+      wire.index = m.stored ?? 0
+      break
+    case 'offer':
+      wire.index = m.index
       break
     case 'timeout-now':
       break
@@ -132,6 +137,7 @@ function toWire (m: Message): RaftMessage {
       wire.context = m.context
       wire.index = m.index
       wire.rejected = m.refused
+      wire.granted = m.isOffer === true
       break
     case 'commit':
     case 'quiesce':
@@ -199,17 +205,24 @@ function fromWire (m: RaftMessage, from: MemberId, to: MemberId, budget: EntryBu
         type, from, to, term, commit: checkedInteger(m.commit, 'commit of heartbeat'),
         read: checkedInteger(m.context, 'read round of heartbeat')
       }
-    case 'heartbeat-reply':
-      return { type, from, to, term, read: checkedInteger(m.context, 'read round of heartbeat-reply') }
+    case 'heartbeat-reply': {
+      const read = checkedInteger(m.context, 'read round of heartbeat-reply')
+      const stored = checkedInteger(m.index, 'synced index of heartbeat-reply')
+      return stored === 0 ? { type, from, to, term, read } : { type, from, to, term, read, stored }
+    }
+    case 'offer':
+      return { type, from, to, term, index: checkedInteger(m.index, 'index of offer') }
     case 'timeout-now':
       return { type, from, to, term }
     case 'read-index':
       return { type, from, to, term, context: checkedInteger(m.context, 'context of read-index') }
-    case 'read-index-reply':
-      return {
+    case 'read-index-reply': {
+      const reply = {
         type, from, to, term, context: checkedInteger(m.context, 'context of read-index-reply'),
         index: checkedInteger(m.index, 'index of read-index-reply'), refused: m.rejected
       }
+      return m.granted ? { ...reply, isOffer: true } : reply
+    }
     case 'commit':
     case 'quiesce':
       return { type, from, to, term, commit: checkedInteger(m.commit, `commit of ${type}`) }

@@ -30,6 +30,9 @@ export class Mesh {
 
   constructor (private readonly scheduler: Scheduler, private readonly random: Random, private readonly plan: NetworkPlan, private readonly nodes: () => readonly SimNode[]) {}
 
+  /** Whether acknowledgements use the lane `acks`, which takes longer. */
+  get delaysAcks (): boolean { return this.plan.ackLagMs !== undefined && !this.healed }
+
   /** Returns whether a message from `a` reaches `b` now. */
   open (a: SimNode, b: SimNode): boolean { return this.carries(a, b) && !this.apart(a, b) }
 
@@ -73,7 +76,7 @@ export class Mesh {
     const key = `${way(a, b)} ${lane}`
     const life = b.life
     for (let copy = 0; copy < copies; copy++) {
-      let at = this.scheduler.now + this.delay(a, b)
+      let at = this.scheduler.now + this.delay(a, b) + (lane === 'acks' ? plan.ackLagMs ?? 0 : 0)
       if (this.healed || !random.chance(plan.reorder)) {
         at = Math.max(at, this.lastArrival.get(key) ?? 0)
         this.lastArrival.set(key, at)

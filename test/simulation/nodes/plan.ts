@@ -14,6 +14,8 @@ export interface NetworkPlan {
   readonly quiet: number
   /** Whether the requests to a peer keep their order, as in one stream. Default: false. */
   readonly ordersRequests?: boolean
+  /** Additional latency of acknowledgements until the faults end, in ms. Default: 0. */
+  readonly ackLagMs?: number
 }
 
 export interface NamespacePlan {
@@ -161,6 +163,11 @@ export function withDamage (plan: Plan, random: Random): Plan {
 export function withVotes (plan: Plan, random: Random): Plan {
   if (plan.nodes < 4 || plan.meetAfterMs !== undefined || !random.chance(0.6)) return plan
   return { ...plan, every: { ...plan.every, vote: random.int(100, 400) } }
+}
+
+/** Delays acknowledgements, so that voters commit offers long before their leader. It has its own random generator, too. */
+export function withLateAcks (plan: Plan, random: Random): Plan {
+  return plan.nodes > 1 && random.chance(0.25) ? { ...plan, network: { ...plan.network, ackLagMs: random.pick([20, 50, 100]) } } : plan
 }
 
 /** Adds leaders that are deposed and lead again, and programs that depend on their clocks. It has its own random generator, too. */

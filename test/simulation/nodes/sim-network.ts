@@ -6,6 +6,8 @@ import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../../.
 
 const MESSAGE_BYTES = 40
 
+const isAck = ({ type }: GroupFrame['messages'][number]): boolean => type === 'append-reply'
+
 function bytesOf ({ messages }: GroupFrame): number {
   const entries = messages.flatMap(message => message.type === 'append' ? message.entries : [])
   return entries.reduce((sum, { data }) => sum + MESSAGE_BYTES + (data?.byteLength ?? 0), MESSAGE_BYTES * messages.length)
@@ -48,7 +50,7 @@ export class SimNetwork implements Network {
     if (to === undefined) return
     world.watch.sent(node, frame)
     world.nemesis.foreigner.heard(frame)
-    const lane = frame.messages.some(m => m.type === 'append') ? 'log' : 'control'
+    const lane = frame.messages.some(m => m.type === 'append') ? 'log' : world.mesh.delaysAcks && frame.messages.some(isAck) ? 'acks' : 'control'
     world.mesh.carry(node, to, lane, () => { to.network.handler?.onFrame(frame) }, () => bytesOf(frame))
   }
 

@@ -2,7 +2,7 @@ import { drain } from './drain.js'
 import { Mesh } from './mesh.js'
 import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
-import { drawPlan, drawPrograms, withClockAhead, withComebacks, withDamage, withOlderNodes, withVotes } from './plan.js'
+import { drawPlan, drawPrograms, withClockAhead, withComebacks, withDamage, withLateAcks, withOlderNodes, withVotes } from './plan.js'
 import { programsOf } from './programs/index.js'
 import { SimNetwork } from './sim-network.js'
 import { SimNode } from './sim-node.js'
@@ -65,6 +65,7 @@ const CLOSE_MS = 30_000
 const DAMAGE_SEED = 0x5bd1e995
 const VOTES_SEED = 0x707e5
 const OLDER_SEED = 0x01de5
+const ACKS_SEED = 0x0ffe25
 const COMEBACK_SEED = 0xc03eb
 const CLOCK_SEED = 0xc10c4
 const STEPS_SEED = 0x57e95
@@ -101,7 +102,9 @@ export class World {
     this.random = new Random(seed)
     const drawn = withVotes(withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), new Random(seed ^ VOTES_SEED))
     const whole = { ...drawn, programs: drawPrograms(new Random(~seed)), stepCosts: drawStepCosts(new Random(seed ^ STEPS_SEED)) }
-    const plan = options.plan === undefined ? withComebacks(whole, new Random(seed ^ COMEBACK_SEED)) : { ...whole, ...options.plan }
+    const plan = options.plan === undefined
+      ? withLateAcks(withComebacks(whole, new Random(seed ^ COMEBACK_SEED)), new Random(seed ^ ACKS_SEED))
+      : { ...whole, ...options.plan }
     const versions = new Random(seed ^ OLDER_SEED)
     const isDrawn = versions.chance(MIXED_SHARE) && options.plan === undefined
     const mixed = (options.mixed ?? isDrawn) && options.plan?.older === undefined ? withOlderNodes(plan, versions) : plan

@@ -2,7 +2,7 @@ import { hex, NodeOracle } from '../oracle.js'
 import type { SimNode } from '../sim-node.js'
 import type { GroupFrame } from '../../../../src/wire/index.js'
 
-const ONLY_LEADERS = new Set(['append', 'heartbeat', 'commit', 'timeout-now', 'quiesce'])
+const ONLY_LEADERS = new Set(['append', 'heartbeat', 'commit', 'offer', 'timeout-now', 'quiesce'])
 
 /** At most one leader can be elected in a given term (Raft, figure 3). */
 export class ElectionSafety extends NodeOracle {
