@@ -114,11 +114,11 @@ export class Raft implements Core {
   #answerStale (m: Message): void {
     const s = this.#s
     switch (m.type) {
+      case 'offer':
       case 'append':
       case 'commit':
       case 'heartbeat':
       case 'install-snapshot':
-      case 'offer':
       case 'quiesce':
         answerStaleLeader(s, m.from)
         return
