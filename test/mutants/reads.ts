@@ -215,8 +215,7 @@ export const reads = [
       bug: 'A read shares the read index of a round that began before it arrived',
       find: 'this.#open = {}',
       replace: 'this.#open = { applied }',
-      caughtBy: 'nodes',
-      seeds: 100
+      caughtBy: 'test/engine/group/reads.test.ts'
     }
   ]),
   ...inFile('src/requests/member/leader-route.ts', [

@@ -52,9 +52,11 @@ export class Workload {
         this.loop(node, namespace, () => client)
       }
     }
-    // This program runs on a member.
-    const member = this.random.pick(nodes.filter(node => !node.isClient))
-    for (const namespace of member.wanted.values()) this.loop(member, namespace, () => member.hosts.get(namespace.name)?.cluster)
+    // This program runs on a member. With late acknowledgements it runs on all, because each may commit before the others.
+    const members = nodes.filter(node => !node.isClient)
+    for (const member of plan.network.ackLagMs === undefined ? [this.random.pick(members)] : members) {
+      for (const namespace of member.wanted.values()) this.loop(member, namespace, () => member.hosts.get(namespace.name)?.cluster)
+    }
   }
 
   stop (): void { this.stopped = true }
