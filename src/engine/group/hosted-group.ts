@@ -13,7 +13,7 @@ import { takesEntries } from './next-leader.js'
 import { endedError } from './proposals.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { StoreCorruptError } from '../../errors.js'
-import type { Configuration, Core, InitialState, MemberChange, MemberId, RaftStatus, RestingMember, UnappliedLog } from '../../raft/types.js'
+import type { Core, InitialState, MemberChange, MemberId, RaftStatus, RestingMember, UnappliedLog } from '../../raft/types.js'
 import type { GroupInit } from '../loop/options.js'
 import type { PeerGroup } from '../loop/peers.js'
 import type { Resting } from '../loop/rest-timer.js'
@@ -260,7 +260,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   #makeCore (state: InitialState | RestingMember): Core {
     const init = this.#init
     const options = raftOptions(this.self, tickPlan(init.timings), init, groupLimits(init), this.#host.random)
-    const mayOffer = (member: MemberId, configuration: Configuration): boolean =>
+    const mayOffer: typeof options.mayOffer = (member, configuration) =>
       commandSetOf(configuration) >= NEEDED_SETS.offers && takesEntries(this.#host.facts, member)
     return new Raft({ ...options, prefersSnapshot: () => this.#prefersSnapshot(), mayOffer }, state)
   }
