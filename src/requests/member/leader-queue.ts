@@ -68,6 +68,7 @@ interface Admitted extends EntryWrite {
   /** Bytes that it counts for in a shared entry. Infinity: it shares none. */
   readonly size: number
   readonly appendBy: number
+  readonly sender: string | undefined
   readonly needsVersion: number | undefined
   readonly outgoing: OutgoingWrite | undefined
   readonly done: (outcome: Proposed) => void
@@ -102,7 +103,7 @@ export class LeaderQueue {
    */
   add (
     { write, checked }: EntryWrite, waitMs: number,
-    { origin = '', leaseOwner, needsVersion, outgoing }: Pick<RequestOptions, 'origin' | 'leaseOwner' | 'needsVersion' | 'outgoing'>
+    { origin = '', sender, leaseOwner, needsVersion, outgoing }: RequestOptions
   ): Promise<Proposed> {
     const { clock, kv, maxBytes } = this.init
     const now = clock.now()
@@ -130,7 +131,7 @@ export class LeaderQueue {
         }
         const fail = (error: Error): void => { noted?.onEnd?.(); reject(error); end(false) }
         const appendBy = now + waitMs * (1 + TURN_PART)
-        if (this.#admitted.push({ write: entry.write, checked, size, appendBy, needsVersion, outgoing, done, fail }) === 1) {
+        if (this.#admitted.push({ write: entry.write, checked, size, appendBy, sender, needsVersion, outgoing, done, fail }) === 1) {
           // A consumer that this write has called will probably send its take in a moment.
           this.#pacer.request(noted?.hasCalled === true && (kv?.consumers?.responseMs ?? Infinity) < MAX_HOLD_MS)
         }
@@ -184,7 +185,8 @@ export class LeaderQueue {
       // Check only now, because a change of leader may have undone a raise during the wait.
       if (kv === undefined && first.needsVersion !== undefined) checkNeededVersion(group, first.needsVersion)
       const all = writes === undefined ? first.write : PendingWrite.join(writes)
-      const [applied] = await group.propose([kv === undefined ? all.bytes : kv.stamp(all)], { note: noteOf(sharing) })
+      const options = { note: noteOf(sharing), awaitedBy: sendersOf(sharing) }
+      const [applied] = await group.propose([kv === undefined ? all.bytes : kv.stamp(all)], options)
       outcomes = writes === undefined ? [all.settle(applied)] : PendingWrite.split(writes, applied)
     } catch (error) {
       for (const { outgoing, fail } of sharing) {
@@ -224,6 +226,15 @@ function released (one: Admitted): Admitted | undefined {
     one.fail(error as Error)
     return undefined
   }
+}
+
+/** Returns the peers that can find their writes in the entry's note. */
+function sendersOf (sharing: readonly Admitted[]): string[] | undefined {
+  let senders: string[] | undefined
+  for (const { sender, checked } of sharing) {
+    if (sender !== undefined && checked !== undefined && senders?.includes(sender) !== true) (senders ??= []).push(sender)
+  }
+  return senders
 }
 
 function withOwner (write: PendingWrite, owner: string): PendingWrite {
