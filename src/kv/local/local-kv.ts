@@ -1,4 +1,4 @@
-import { InvalidArgumentError, messageOf, UnknownOutcomeError } from '../../errors.js'
+import { InvalidArgumentError, messageOf, UnavailableError, UnknownOutcomeError } from '../../errors.js'
 import { bounded } from '../../base/async/signals.js'
 import { prefixRange } from '../../base/bytes.js'
 import { encodeKvCommand, isPlainWrite, quotaBudget } from '../index.js'
@@ -14,6 +14,7 @@ import { LiveTopics } from '../leader/live.js'
 import { LockMonitor } from '../leader/lock-monitor.js'
 import { QueueMonitor } from '../leader/queue-monitor.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
+import { whenGrantApplied } from '../leader/recent-grants.js'
 import { CRON_ROWS } from '../commands/kv-types.js'
 import { PendingWrite } from '../../requests/protocol/pending-write.js'
 import { TicketCounter } from './ticket-counter.js'
@@ -151,6 +152,15 @@ export class LocalKv {
     const checking = this.#open?.time.checkingDates
     if (checking === undefined) return undefined
     return write.commands.some(one => !isPlainWrite(one.bytes) && hasDatedPush(one.decoded)) ? checking : undefined
+  }
+
+  /** See {@link whenGrantApplied}. Call this on a member that leads. */
+  async whenGrantApplied (lease: number, { timeoutMs, signal }: RequestOptions): Promise<void> {
+    if (this.#open === undefined) throw this.#loading()
+    const { deadlines, member: { namespace } } = this.init
+    const late = (): Error => new UnavailableError(`The leader of ${namespace} could not look up lease ${lease} in time: try again`)
+    const { group, state } = this.#open
+    await bounded(whenGrantApplied({ group, state, deadlines }, lease), { deadlines, ms: timeoutMs, signal, late })
   }
 
   open (group: GroupHandle, state: KvState, origin: OriginNote): void {

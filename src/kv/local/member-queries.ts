@@ -1,4 +1,4 @@
-import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { BusyError, InvalidArgumentError, NoLeaderError, NotAuthorizedError, UnavailableError } from '../../errors.js'
 import { checkInteger } from '../../base/arguments.js'
 import { bounded } from '../../base/async/signals.js'
 import { mayPauseAt } from '../../scheduling/steps.js'
@@ -56,7 +56,7 @@ export interface MemberQueriesInit {
   readonly node: WaitingNode & ListViewsInit['node'] & Readonly<Record<'idleConsumers' | 'polls' | 'scans', PollLimit>>
   readonly share: Share
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
-  readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state'>
+  readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state' | 'whenGrantApplied'>
   readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor' | 'waitsFor'> & LeaseAccess
   readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
   /** Exists if the program has given the option `query`. */
@@ -363,17 +363,32 @@ export class MemberQueries {
 
   async #keepAlive (query: Query<'keepAlive'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'keepAlive'>> {
     const { leases, bare, claims = [] } = query
-    if (sender !== undefined) {
-      // A stale read is enough, because a leader has applied every write that was acknowledged.
-      const { kv } = await this.init.kv.readable(STALE, options)
-      await new LeaseRights(kv, this.init.access, sender.by).check(leases)
-    }
+    const { kv } = this.init
+    const newest = leases.reduce((a, b) => Math.max(a, b), 0)
+    if (newest > (kv.state?.revision ?? Infinity)) await kv.whenGrantApplied(newest, options)
+    // The checks say nothing about a lease that is granted after them.
+    const checkedUpTo = kv.state?.revision ?? Infinity
+    if (sender !== undefined) await this.#checkMayRenew(leases, options, sender)
     const endedUpTo = bare === true ? this.#absorbedRevision : 0
-    const others = misclaimed(claims, this.init.kv.state)
+    const others = misclaimed(claims, kv.state)
     // No lease has the id 0.
-    const kept = await this.init.kv.atLeader.leases.keepAlive(leases.map(id => id > endedUpTo && !others.includes(id) ? id : 0))
+    const kept = await kv.atLeader.leases.keepAlive(leases.map(id => id > endedUpTo && id <= checkedUpTo && !others.includes(id) ? id : 0))
     sender?.check()
     return kept.map(({ ttl }, i) => ({ id: leases[i], ttl }))
+  }
+
+  /** A renewal must not wait for the backlog. But a refusal does, because a follower may have answered a write that lifts it. */
+  async #checkMayRenew (leases: readonly number[], options: RequestOptions, { by }: QuerySender): Promise<void> {
+    const check = async (freshness: typeof STALE | typeof LINEARIZABLE): Promise<void> => {
+      const { kv } = await this.init.kv.readable(freshness, options)
+      await new LeaseRights(kv, this.init.access, by).check(leases)
+    }
+    try {
+      await check(STALE)
+    } catch (error) {
+      if (!(error instanceof NotAuthorizedError)) throw error
+      await check(LINEARIZABLE)
+    }
   }
 
   async #leaseStatus ({ lease, claim }: Query<'leaseStatus'>, options: RequestOptions): Promise<Answer<'leaseStatus'>> {

@@ -14,6 +14,8 @@ import type { AbortOptions } from '../../base/async/signals.js'
 
 /** How long to wait for the response when a lease is revoked. The revocation then goes on in the background. */
 const REVOKE_TIMEOUT_MS = 1_000
+/** A lease counts as new while this part of its ttl is left. */
+const NEW_LEASE_PART = 0.95
 
 /** Something that is held until it is released or lost: a lock, a permit or a leadership. */
 export interface Held extends AsyncDisposable {
@@ -41,6 +43,8 @@ export interface WaitQueueView { readonly tickets: readonly Row[], readonly revi
 export class Ticket implements HeldPosition {
   isHeld = false
   isSection = false
+  /** Whether others were ahead of it. */
+  hasWaited = false
   /** Lazy, because most locks are released before anybody looks at their signal. */
   readonly #ended = new LazyAbortController()
   #leaving: Promise<void> | undefined
@@ -168,6 +172,11 @@ export class HeldTicket implements Held {
 
   /** Like `release`, but also waits a moment for the revocation of a lease that is lost. */
   static async giveUp (held: Held): Promise<void> { if (held instanceof HeldTicket) await held.ticket.giveUp() }
+
+  /** Returns whether it was acquired with the request that has granted its lease, and that was quick. A renewal would add nothing then. */
+  static hasNewLease (held: Held): boolean {
+    return held instanceof HeldTicket && !held.ticket.hasWaited && held.ticket.lease.remaining() > held.ticket.lease.ttl * NEW_LEASE_PART
+  }
 
   /** Renews the lease now. Rejects if it may be lost. */
   static async renew (held: Held, signal: AbortSignal): Promise<void> {

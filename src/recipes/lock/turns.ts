@@ -63,6 +63,7 @@ export async function takeTurn (
   const ahead = await giveUpOnError(ticket, joining, async () => await queue.inTheWay(position, turn, joining))
   if (ahead === undefined) return await hold(context, queue, turn, ticket, { ttl, signal })
 
+  ticket.hasWaited = true
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms`))
   const waiting = waitLimit?.signal ?? signal
   // A candidate is meant to wait for as long as the leader lives.

@@ -291,6 +291,12 @@ export class ClientRouting {
     return record === undefined || record.claims || record.failures >= HOLDER_TRIES || this.isSilent(record.id) ? undefined : record.id
   }
 
+  /** Returns this peer, unless it has failed lately or has no leader. For a peer that is only quicker than the usual one. */
+  pickIfSound (peer: string): PeerId | undefined {
+    const [record, now] = [this.#records.get(peer), this.clock.now()]
+    return record !== undefined && !record.claims && record.distrustedUntil <= now && this.#isSound(record, now) ? record.id : undefined
+  }
+
   /** Like `pick`, for a long poll: avoids peers that are busy, unless all are. */
   pickToWait (): PeerId | undefined {
     const now = this.clock.now()

@@ -39,7 +39,14 @@ export class PeerSearch {
     }
     if (anyone === 'same') return routing.pickSame()
     if (anyone) return routing.pickAny()
-    return waitMs > 0 ? routing.pickToWait() : routing.pick()
+    return waitMs > 0 ? routing.pickToWait() : this.#ownMember() ?? routing.pick()
+  }
+
+  /** Returns the member on this client's own node, if the leader is far away. As a voter, it needs one round trip less than a client. */
+  #ownMember (): PeerId | undefined {
+    const { routing, init: { port, self } } = this.parts
+    const { leader } = routing
+    return leader !== undefined && (port.roundTripMs?.(leader) ?? 0) > 0 ? routing.pickIfSound(self) : undefined
   }
 
   /** Searches until a peer is known, or the one `at`. */

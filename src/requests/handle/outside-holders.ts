@@ -46,7 +46,10 @@ export async function writeForHolder<T> (handle: Handle, options: HolderOptions,
   const writeBy = async ({ clusterId, revision }: Absorbed): Promise<T> =>
     await write({ handle: viewOf(handle, clusterId, revision), hasEnded: id => id > 0 && id <= revision })
   const known = lastAbsorbed.get(handle)
-  const used = known !== undefined && known.clusterId === groupOf(handle) ? known : await askAbsorbed(handle, signal)
+  const clusterId = groupOf(handle)
+  // Most groups have absorbed none, so a guess saves the round trips of the query.
+  const guess = known?.clusterId === clusterId ? known : { clusterId, revision: 0 }
+  const used = clusterId === undefined || guess === undefined ? await askAbsorbed(handle, signal) : guess
   try {
     return await writeBy(used)
   } catch (error) {

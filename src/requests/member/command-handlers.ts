@@ -502,7 +502,7 @@ async function proposeToKv ({ host, by }: Call, body: Body<'propose'>, options: 
   // A peer that still has leases may want to give them up.
   if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.checkUnread(by, 'write', () => isSmallWrite(bytes))
   const checks = new WriteChecks(host, by)
-  const checking = host.writes.arrivals.inTurn(by, checks.check(bytes, options))
+  const checking = host.writes.arrivals.inTurn(by, checks.check(bytes, options, claims?.list))
   const write = isPromise(checking) ? await checking : checking
   if (write.commands.length === 0) return answerToWrite(host, write.settle())
   host.workers.serves(by)

@@ -60,7 +60,8 @@ export function callLeader<T> (
       }
       const limits = { timeoutMs: once === undefined ? Math.min(ms, attemptMs) : ms, signal, origin }
       const action = typeof call.action === 'function' ? call.action() : call.action
-      return call.read(await route.send(peer, { action, write }, limits), peer)
+      const sent = route.send(peer, { action, write }, limits)
+      return call.race === undefined ? call.read(await sent, peer) : await call.race(sent.then(response => call.read(response, peer)))
     }
     const left = endsAt - clock.now()
     if (left <= 0) throw new NoLeaderError(`A leader of ${namespace} was found too late: try again`)

@@ -195,7 +195,7 @@ export class LeaderQueue {
   #pauseAfter (write: PendingWrite, work: number): number {
     const ms = bulkPauseMs(this.group.lastApplyLagMs)
     if (ms > 0 && work >= BULK_WORK && this.init.clock.now() - this.#cronAt < RECENT_CRON_MS) return ms
-    return ms > 0 && write.commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded)) ? ms : 0
+    return ms > 0 && hasRangeDeletion(write) ? ms : 0
   }
 
   /** The command of a program's own machine must not be read as a bundle. */
@@ -207,6 +207,11 @@ export class LeaderQueue {
       `${this.#queue.waiting.calls} others wait there. Nothing was written: make fewer calls at a time, or try again after a pause`)
   }
 }
+
+const hasRangeDeletion = ({ commands }: PendingWrite): boolean => commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded))
+
+/** Returns whether the leader may hold back the result of a write of the KV, if that was slow to apply. */
+export const isBulk = (write: PendingWrite): boolean => hasRangeDeletion(write) || totalLoad(write.commands, loadOfCommand).work >= BULK_WORK
 
 function withOwner (write: PendingWrite, owner: string): PendingWrite {
   return write.replace(({ bytes, decoded }) => grantsLease(decoded) ? encodeKvCommand({ type: 'owned', owner, command: bytes }) : undefined)

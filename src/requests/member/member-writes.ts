@@ -2,6 +2,7 @@ import { LeaseNotFoundError, UnavailableError } from '../../errors.js'
 import { claimsField, misclaimed } from '../../base/lease-claim.js'
 import { isPromise } from '../../base/realms.js'
 import { NotMemberError } from '../../base/request-errors.js'
+import { bulkPauseMs } from '../../scheduling/bulk-pause.js'
 import { decodeKvCommand, takesSpace } from '../../kv/index.js'
 import { withoutResults } from '../../kv/definitions/dropped-results.js'
 import { leasesEndedBy } from '../../kv/definitions/ended-leases.js'
@@ -14,7 +15,9 @@ import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
 import { QUEUED_PART, requireField } from '../protocol/requests.js'
 import { ArrivalOrder } from './arrival-order.js'
 import { checkKnown } from './command-gate.js'
+import { needsLeadersAnswer } from './early-answers.js'
 import { callLeader, committedIndexOf } from './leader-calls.js'
+import { isBulk } from './leader-queue.js'
 import { ReserveAllowance } from './reserve-allowance.js'
 import type { LeaderCallsInit } from './leader-calls.js'
 import type { LeaderQueue } from './leader-queue.js'
@@ -37,6 +40,7 @@ import type { KvState } from '../../machine/types.js'
 /** The parts of `OpenGroup` that carry out writes. */
 interface GroupParts {
   readonly queue: LeaderQueue, readonly membership: Membership, readonly writes: RecentWrites
+  readonly group: Pick<GroupHandle, 'lastApplyLagMs'>, readonly isInDoubt: boolean
 }
 
 export interface MemberWritesInit extends LeaderCallsInit {
@@ -116,9 +120,25 @@ export class MemberWrites {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
         recent?.noteCommitted(done.index)
         return write.settle(explainRefused(done, write, { namespace, peer }))
-      }
+      },
+      race: response => this.#answerEarly(response, write, kv, idOfCopy(), options)
     }, options, elsewhere)
     return copies?.outcome(called, ({ index }) => index) ?? called
+  }
+
+  /** Settles like the leader's `response` to a copy of a write, or sooner if this member applies the write and may answer it. */
+  #answerEarly (
+    response: Promise<Proposed>, write: PendingWrite, kv: boolean, once: WriteId | undefined, { origin }: RequestOptions
+  ): Promise<Proposed> {
+    const { member, node, openGroup } = this.init
+    const open = openGroup()
+    if (once === undefined || open === undefined || (kv && needsLeadersAnswer(write))) return response
+    return open.writes.early.race({
+      id: once.id,
+      caller: once.caller ?? origin ?? node.self.toString(),
+      // A state that may be damaged gives no results. And the leader slows down the caller of a slow bulk write by a late response.
+      mustWait: () => open.isInDoubt || (kv && bulkPauseMs(open.group.lastApplyLagMs) > 0 && isBulk(write))
+    }, response, applied => kv ? withQuotaErrors(applied, member.namespace) : applied)
   }
 
   /** Makes one attempt on the leader. */

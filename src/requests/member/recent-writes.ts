@@ -2,6 +2,7 @@ import { InvalidArgumentError, NoLeaderError, UnknownOutcomeError } from '../../
 import { Fifo } from '../../base/async/fifo.js'
 import { withHint } from '../../wire/index.js'
 import { RememberedEntries } from '../protocol/remembered-entries.js'
+import { EarlyAnswers } from './early-answers.js'
 import { idsIn, recordedOutcome } from './write-notes.js'
 import { senderOfId } from '../protocol/repeated-write.js'
 import type { NewWrite } from './write-notes.js'
@@ -61,8 +62,11 @@ export class RecentWrites {
   #served: ServedIds | undefined
   /** The ids that this leader has let through and that are not settled, each with the later copies that wait for that. */
   #underWay: Map<string, Array<() => void> | undefined> | undefined
+  #early: EarlyAnswers | undefined
 
   constructor (private readonly memory: WriteMemory) {}
+
+  get early (): EarlyAnswers { return this.#early ??= new EarlyAnswers() }
 
   /** Returns an index that the group has committed, or undefined if this member knows none. */
   committedIn (group: Group): number | undefined {
@@ -85,6 +89,7 @@ export class RecentWrites {
       this.memory.add(remembered)
     }
     this.noteCommitted(this.#applied)
+    this.#early?.applied(entries, results)
   }
 
   /** The node's memory calls it with the oldest entries of this group. */

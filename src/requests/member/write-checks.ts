@@ -5,6 +5,7 @@ import { LeaseRights, MAX_ATTACHED_LEASES } from '../../access/lease-rights.js'
 import { checkKvCommand } from '../../api/kv-limits.js'
 import { encodeKvCommand, isBundle, MAX_BUNDLE_BYTES } from '../../kv/index.js'
 import { checkResults, PendingWrite } from '../protocol/pending-write.js'
+import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { MemberParts } from './member-parts.js'
 import type { Access } from '../../access/access.js'
@@ -32,6 +33,10 @@ export class WriteChecks {
    * has such leases, the peer's role was not checked yet.
    */
   #undecided: Map<PendingCommand, readonly number[] | undefined> | undefined
+  /** The highest lease of the request whose grant this leader has not applied, or 0. */
+  #unknownLease = 0
+  /** The commands that name such a lease. Their rights are checked after the wait for it. */
+  #postponed: Set<PendingCommand> | undefined
 
   constructor (private readonly host: Parts, private readonly by: string) {
     this.#access = host.access
@@ -39,8 +44,11 @@ export class WriteChecks {
     this.#holdsAll = this.#access.holdsAll(by, 'write')
   }
 
-  /** Returns the write without the commands that are refused. Returns a promise only if it had to wait. */
-  check (bytes: Uint8Array, options: RequestOptions): PendingWrite | Promise<PendingWrite> {
+  /**
+   * Returns the write without the commands that are refused. Returns a promise only if it had to wait. A leader also waits until it can
+   * judge the `claims`.
+   */
+  check (bytes: Uint8Array, options: RequestOptions, claims?: readonly LeaseClaim[]): PendingWrite | Promise<PendingWrite> {
     const write = PendingWrite.of(bytes)
     if (write.isBundle && bytes.byteLength > MAX_BUNDLE_BYTES) {
       throw new TooLargeError(`The bundle has ${bytes.byteLength} bytes, at most ${MAX_BUNDLE_BYTES} are allowed: ` +
@@ -48,13 +56,42 @@ export class WriteChecks {
     }
     const { node, member: { namespace } } = this.host
     const checked = write.checkInTurns(command => { this.#checkNow(command) }, node.scheduler.serving(namespace))
-    return isPromise(checked) || this.#undecided !== undefined ? this.#checkLeases(checked, options) : checked
+    if (claims !== undefined) for (const { id } of claims) this.#noteIfUnknown(id)
+    const mustWait = isPromise(checked) || this.#undecided !== undefined || this.#unknownLease > 0
+    return mustWait ? this.#checkLeases(this.#afterGrants(checked, options), options) : checked
   }
 
   /** Checks everything that needs no wait. */
   #checkNow (pending: PendingCommand): void {
     const command = pending.decoded = checkKvCommand(pending.bytes, this.host.options.limits)
     if (this.#isMember) return
+    let isUnknown = command.type === 'session' && this.#noteIfUnknown(command.lease)
+    for (const lease of leasesGivenUp(command) ?? leasesOf(command)) isUnknown = this.#noteIfUnknown(lease) || isUnknown
+    if (isUnknown) (this.#postponed ??= new Set()).add(pending)
+    else this.#checkRights(pending)
+  }
+
+  /** Returns whether this member leads, and has not applied the revision that is the id of the lease. */
+  #noteIfUnknown (lease: number): boolean {
+    const { member, kv } = this.host
+    if (!member.leading || lease <= (kv.state?.revision ?? Infinity)) return false
+    this.#unknownLease = Math.max(this.#unknownLease, lease)
+    return true
+  }
+
+  /** Waits for the leases that this leader does not know, and checks the commands that name them. */
+  async #afterGrants (checking: PendingWrite | Promise<PendingWrite>, options: RequestOptions): Promise<PendingWrite> {
+    const write = await checking
+    if (this.#unknownLease === 0) return write
+    const { kv, node, member: { namespace } } = this.host
+    await kv.whenGrantApplied(this.#unknownLease, options)
+    const postponed = this.#postponed
+    if (postponed === undefined) return write
+    return await write.checkInTurns(one => { if (postponed.has(one)) this.#checkRights(one) }, node.scheduler.serving(namespace))
+  }
+
+  #checkRights (pending: PendingCommand): void {
+    const command = pending.decoded
     const givenUp = this.#holdsAll ? undefined : this.#ownLeasesGivenUp(command)
     if (givenUp === undefined && !(this.#holdsAll && isOfKeys(command))) this.#checkRole(command)
     // A release returns taken items and deletes no other key of the lease.
@@ -64,7 +101,7 @@ export class WriteChecks {
   }
 
   /** Refuses each command that names a lease which the peer may not use. */
-  async #checkLeases (checking: PendingWrite | Promise<PendingWrite>, options: RequestOptions): Promise<PendingWrite> {
+  async #checkLeases (checking: Promise<PendingWrite>, options: RequestOptions): Promise<PendingWrite> {
     const write = await checking
     if (this.#undecided === undefined) return write
     const { kv } = await this.host.kv.readable({ consistency: 'linearizable', maxAge: 0 }, options)

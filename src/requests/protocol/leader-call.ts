@@ -68,6 +68,8 @@ export interface LeaderCall<T> {
   readonly action: RequestAction | (() => RequestAction)
   /** Reads the leader's response. */
   readonly read: (response: Response, peer: PeerId) => T
+  /** Gets the response to each attempt that is sent, and may settle before it. */
+  readonly race?: (response: Promise<T>) => Promise<T>
 }
 
 /** Carries out a call on this member if it leads, or else sends it to the leader. */

@@ -10,6 +10,7 @@ import { grantForHolder, groupOf, renewForHolder } from '../../../requests/handl
 import { groupOfMark } from '../../../recipes/shared/granting-group.js'
 import { lockState } from '../../../recipes/lock/lock-state.js'
 import { numberOfKey, ownPrefix } from '../../../recipes/shared/names.js'
+import { HeldTicket } from '../../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../../recipes/lock/turns.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
@@ -24,18 +25,26 @@ const ttl = durationSchema().prefault(10_000).describe('How long to hold without
 /** Maximum number of waiters that one response names. */
 const MAX_NAMED = 100
 
-/** Renews the lease of a lock that was just acquired, and responds with its id. */
+/** Returns whether a lock has no holder in the state that is at hand. That costs no round trip on a member, but may be out of date. */
+async function seemsFree ({ client, signal }: NamespaceCall, name: string): Promise<boolean> {
+  const { rows } = await client.scan({ prefix: ownPrefix('lock', name), limit: 1, keysOnly: true, consistency: 'stale', signal })
+  return rows.length === 0
+}
+
+/** Responds with the lease of a lock that was just acquired. Renews it first if part of its ttl has passed. */
 async function handOver (call: NamespaceCall, lock: Lock, ttl: number): Promise<Reply> {
   const { client, signal } = call
   checkStillValid(call)
   const id = numberOfKey(lock.key)
   const clusterId = groupOfMark(lock.fence().key)
   // From here on, the caller renews the lease. This process stops doing so when the client is closed, after the response.
+  const reply = withGroup({ lease: id, token: lock.token, ttl }, clusterId)
+  if (HeldTicket.hasNewLease(lock)) return reply
   await renewForHolder(client, id, { clusterId, signal }).catch((cause: unknown) => {
     if (!(cause instanceof LeaseNotFoundError)) throw cause
     throw new LeaseNotFoundError(`The lock "${lock.name}" was lost as soon as it was acquired: use a longer ttl`, { cause })
   })
-  return withGroup({ lease: id, token: lock.token, ttl }, clusterId)
+  return reply
 }
 
 /** Responds with the holders that `read` finds. Names their group, unless the client has moved meanwhile. */
@@ -115,7 +124,8 @@ export const lockEndpoints: readonly Endpoint[] = [
       const { client, params, body, signal } = call
       const name = params.text('name')
       checkMayWrite(call, ownPrefix('lock', name), `acquire the lock "${name}"`)
-      const lock = body.wait === 0
+      // `tryLock` begins with a linearizable read, which saves two log entries only if the lock is held.
+      const lock = body.wait === 0 && !await seemsFree(call, name)
         ? await client.tryLock(name, { ttl: body.ttl, signal })
         : await client.lock(name, { ...body, signal }).catch((error: unknown) => {
           if (error instanceof WaitOverError && error.code !== undefined) return undefined
