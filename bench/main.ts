@@ -30,6 +30,7 @@ import { askForTuning } from './support/tuned.js'
 import { summarise } from './support/profile.js'
 import { measureRanges, rangesTable } from './scenarios/ranges.js'
 import { compareLocks, compareQueues, recipeTable } from './scenarios/recipes.js'
+import { compareRoundTrips, ROUND_TRIP_MS, roundTripsTable } from './scenarios/round-trips.js'
 import { failoverTable, loadTable, systemsTable, usageTable } from './support/report.js'
 import { measureSizes, sizesTable } from './scenarios/sizes.js'
 import { sourcePath } from './support/source-path.js'
@@ -103,6 +104,10 @@ async function run (options: BenchOptions): Promise<void> {
   if (cold.length > 0) console.log(`\nWrites per second in the first ${options.seconds} s of a new group, ${method}\n\n${recipeTable(cold)}`)
   const distance = options.parts.includes('distance') ? await compareDistances(options, say) : []
   if (distance.length > 0) console.log(`\nLong distances, ${setting}\n\n${distanceReport(distance)}`)
+  const roundTrips = options.parts.includes('round-trips') ? await compareRoundTrips(options, say) : []
+  if (roundTrips.length > 0) {
+    console.log(`\nRound trips of ${ROUND_TRIP_MS} ms, on a follower of three voters, spawnNode with a key\n\n${roundTripsTable(roundTrips)}`)
+  }
   const overload = options.parts.includes('overload') ? await compareOverload(options, say) : []
   if (overload.length > 0) console.log(`\nFloods of ${options.overload.seconds} s, ${setting}\n\n${overloadReport(overload)}`)
   const hosted = options.parts.includes('hosted') ? await compareHosted(options, say) : undefined
@@ -131,7 +136,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    growth, cold, distance, overload, hosted, calls, mesh, foundings, idle, neighbours
+    growth, cold, distance, roundTrips, overload, hosted, calls, mesh, foundings, idle, neighbours
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

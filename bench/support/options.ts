@@ -78,10 +78,10 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle', 'neighbours'
+  'distance', 'round-trips', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle', 'neighbours'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
-export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
+export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover', 'round-trips']
 const PARTS_WITHOUT_KEY: readonly Part[] = ['namespaces', 'pool', 'planner', 'distance', 'mesh']
 const FOUNDINGS = '50:1,50:100,50:1000,3:1000,23:1:auto,23:60:auto'
 const COMPARED: readonly string[] = ['own', 'plain', ...PEERS, 'bullmq', 'nats', 'unpatched']
@@ -110,6 +110,7 @@ export const help = `npm run bench [-- OPTIONS]
                         locks       against etcd
                         queues      against BullMQ, on one Redis and on a Redis with two replicas
                         distance    round trips of each call, large values and catching up, with 50 and 200 ms, against etcd
+                        round-trips calls on a follower with 100 ms between the members, always with a key, against etcd
                         cold        the first seconds of a new group, one write at a time, against etcd
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
                         hosted      members inside ordinary and busy applications, with createNode and spawnNode, against etcd's Node client and BullMQ

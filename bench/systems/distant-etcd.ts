@@ -1,24 +1,49 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { fill, smallValue, timeCalls, writeLargeValues } from '../support/distant-load.js'
+import { fill, smallValue, timeCalls, timeFollowerCalls, writeLargeValues } from '../support/distant-load.js'
 import { base64, EtcdGateway, etcdKind } from './etcd-system.js'
 import { ServerCluster } from './server-cluster.js'
 import { presets } from '../../src/index.js'
 import type { DelayingProxy } from '../../integration/support/delaying-proxy.js'
+import type { CallTimes } from '../support/distant-load.js'
 import type { DistantGroup, Place } from './distant-group.js'
 import type { PeerProgram } from './peers.js'
 import type { ServerPlan } from './server-cluster.js'
 
 const portOf = (address: string): number => Number(address.split(':')[1])
 
-/** Starts etcd with the timeouts of the preset `global`. All calls go through its JSON gateway, and those of the client to the leader. */
-export async function startDistantEtcd (proxy: DelayingProxy, program: PeerProgram): Promise<DistantGroup> {
+/** Starts three members that reach each other through the proxy, with the timeouts of the preset `global`. */
+async function startMembers (proxy: DelayingProxy, program: PeerProgram): Promise<ServerCluster> {
   const peerPorts: number[] = []
   const proxied = await Promise.all([0, 1, 2].map(async i => `127.0.0.1:${await proxy.forward(() => peerPorts[i])}`))
   const announced = ({ peer }: ServerPlan, i: number): string => {
     peerPorts[i] = portOf(peer)
     return proxied[i]
   }
-  const cluster = await ServerCluster.start(etcdKind(program, presets.global, { announced }))
+  return await ServerCluster.start(etcdKind(program, presets.global, { announced }))
+}
+
+/** All locks share one lease, as with a session of etcd's own client. */
+export async function timeFollowerOfEtcd (proxy: DelayingProxy, program: PeerProgram, rounds: number): Promise<CallTimes> {
+  await using cluster = await startMembers(proxy, program)
+  const gateway = new EtcdGateway(program)
+  const leader = await cluster.leader()
+  const [follower, other] = cluster.members.filter(member => member !== leader)
+  const writeAt = (member: typeof leader, key: string) => async (): Promise<unknown> =>
+    await gateway.post(member, 'kv/put', { key: base64(key), value: base64(smallValue()) })
+  const { ID: lease } = await gateway.post<{ ID: string }>(follower, 'lease/grant', { TTL: 600 })
+  return await timeFollowerCalls({
+    write: writeAt(follower, 'small'),
+    read: async () => await gateway.post(follower, 'kv/range', { key: base64('small') }),
+    lockAndRelease: async () => {
+      const { key } = await gateway.post<{ key: string }>(follower, 'lock/lock', { name: base64('bench'), lease })
+      await gateway.post(follower, 'lock/unlock', { key })
+    }
+  }, [writeAt(leader, 'other'), writeAt(other, 'other')], rounds)
+}
+
+/** All calls go through etcd's JSON gateway, and those of the client to the leader. */
+export async function startDistantEtcd (proxy: DelayingProxy, program: PeerProgram): Promise<DistantGroup> {
+  const cluster = await startMembers(proxy, program)
   const gateway = new EtcdGateway(program)
   const leader = await cluster.leader()
   const [follower] = cluster.members.filter(member => member !== leader)

@@ -292,8 +292,8 @@ export class ClientRouting {
   }
 
   /** Returns this peer, unless it has failed lately or has no leader. For a peer that is only quicker than the usual one. */
-  pickIfSound (peer: string): PeerId | undefined {
-    const [record, now] = [this.#records.get(peer), this.clock.now()]
+  pickIfSound (peer: string | undefined): PeerId | undefined {
+    const [record, now] = [this.#records.get(peer ?? ''), this.clock.now()]
     return record !== undefined && !record.claims && record.distrustedUntil <= now && this.#isSound(record, now) ? record.id : undefined
   }
 

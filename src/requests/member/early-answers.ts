@@ -10,7 +10,7 @@ import type { Proposed } from '../protocol/proposed.js'
  * Maximum number of requests that are answered here, and that the leader still holds. They no longer count in their handle's window, and
  * the leader accepts only a limited number from one peer.
  */
-export const MAX_AHEAD = 8_192
+export const MAX_AHEAD = 1_024
 
 /** A write that this member has sent on with an id. */
 export interface ForwardedWrite {

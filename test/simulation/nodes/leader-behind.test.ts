@@ -17,7 +17,8 @@ class SlowAcks extends Triangle {
   readonly stranger = gatewayClient(this.leader, namespace.name, this.strangerId)
 
   constructor () {
-    super({ namespaces: [{ ...namespace, election: 1_000, hasRoles: true }] })
+    const network = { meanMs: 1, loss: 0, duplicate: 0, reorder: 0, quiet: 0, ordersRequests: true }
+    super({ namespaces: [{ ...namespace, election: 1_000, hasRoles: true }], network })
     this.await('the rights are set', async () => {
       await this.cluster.setRole(this.strangerId, 'none')
       await this.cluster.setRole(this.strangerId, 'write', { prefix: 'own/' })
@@ -100,10 +101,10 @@ it('a follower reports an exceeded quota as the leader does', withSlowAcks(async
   await group.cluster.set('first', 'value')
   await group.world.sleep(1_000)
   const began = group.world.scheduler.now
-  const alone = await failureOf(group.cluster.set('second', 'value'))
-  const bundled = await Promise.all(['second', 'first'].map(async key => await failureOf(group.cluster.set(key, 'value'))))
+  const alone = await failureOf(group.cluster.set('second', 'alone'))
+  const bundled = await Promise.all(['second', 'first'].map(async key => await failureOf(group.cluster.set(key, 'bundled'))))
   expect(group.world.scheduler.now - began).toBeLessThan(ACK_DELAY_MS)
-  const ofLeader = await failureOf(hostOf(group.leader).cluster.set('second', 'value'))
+  const ofLeader = await failureOf(hostOf(group.leader).cluster.set('second', 'there'))
   expect(ofLeader).toBeInstanceOf(QuotaExceededError)
   expect([alone, ...bundled].map(String)).toEqual([ofLeader, ofLeader, undefined].map(String))
 }))
