@@ -10,7 +10,7 @@ import type { BenchOptions } from '../support/options.js'
 
 export const ROUND_TRIP_MS = 100
 /** A single call is short, so each round of the option `rounds` has this many. */
-const CALLS_PER_ROUND = 5
+const CALLS_PER_ROUND = 3
 
 export interface RoundTripsResult { readonly system: string, readonly times: CallTimes }
 

@@ -61,6 +61,10 @@ function waitForRound (s: RaftState, from: MemberId, context: number): void {
       return
     }
   }
+  // Under steady writes, the acknowledgements of the slower follower are always still on their way. It gets an offer besides the round.
+  if (from !== s.id && reader !== undefined && !isCaughtUp && recordOffer(s, reader, index)) {
+    s.send({ type: 'read-index-reply', from: s.id, to: from, term: s.term, context, index, refused: false, isOffer: true })
+  }
   const inFlight = reads.confirmed < reads.round
   reads.wait(from, context, index, reads.round + 1)
   if (!inFlight) startReadRound(s)

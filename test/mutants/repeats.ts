@@ -1,6 +1,15 @@
 import { inFile } from './mutant.js'
 
 export const repeats = [
+  ...inFile('src/kv/leader/recent-grants.ts', [
+    {
+      name: 'refusal-by-leader-behind',
+      bug: 'A leader that is behind refuses a lease whose grant a follower has answered',
+      find: 'if (lease <= state.revision || applied === lastIndex) return',
+      replace: 'if (applied <= lastIndex) return',
+      caughtBy: 'test/simulation/nodes/leader-behind.test.ts'
+    }
+  ]),
   ...inFile('src/requests/member/recent-writes.ts', [
     {
       name: 'unapplied-ids-ignored',

@@ -48,8 +48,8 @@ export async function writeForHolder<T> (handle: Handle, options: HolderOptions,
   const known = lastAbsorbed.get(handle)
   const clusterId = groupOf(handle)
   // Most groups have absorbed none, so a guess saves the round trips of the query.
-  const guess = known?.clusterId === clusterId ? known : { clusterId, revision: 0 }
-  const used = clusterId === undefined || guess === undefined ? await askAbsorbed(handle, signal) : guess
+  const guess = clusterId === undefined ? undefined : { clusterId, revision: 0 }
+  const used = (known?.clusterId === clusterId ? known : undefined) ?? guess ?? await askAbsorbed(handle, signal)
   try {
     return await writeBy(used)
   } catch (error) {

@@ -4,6 +4,7 @@ import { Deadlines } from '../../../src/base/async/signals.js'
 import { DiskFullError } from '../../../src/errors.js'
 import { encodeBundle, encodeKvCommand } from '../../../src/kv/index.js'
 import { MemberReads } from '../../../src/requests/member/member-reads.js'
+import { EarlyAnswers } from '../../../src/requests/member/early-answers.js'
 import { MemberWrites } from '../../../src/requests/member/member-writes.js'
 import { leaderQueue } from '../../node/support/leader-queue.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
@@ -36,7 +37,7 @@ it.each([
   }
   const init = {
     member: { checkOpen: () => {}, group: {} }, node: { clock: new ManualClock(), newId: () => 'id' }, route: { peer: 'leader', send },
-    openGroup: () => ({ writes: { committedIn: () => committed, noteCommitted: () => {} } })
+    openGroup: () => ({ writes: { committedIn: () => committed, noteCommitted: () => {}, early: new EarlyAnswers() } })
   }
   const operations = new MemberWrites(init as unknown as MemberWritesInit)
   for (const attemptMs of [2_000, undefined]) await operations.propose(PendingWrite.of(Uint8Array.of(1)), true, { timeoutMs: 10_000, attemptMs })
