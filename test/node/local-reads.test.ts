@@ -156,7 +156,7 @@ describe('a member whose namespace has used its time', () => {
   it('renews leases without a turn, while reads wait for theirs', async () => {
     const { queries, steps } = busy()
     const reading = queries.ask({ type: 'row', key, ...fresh }, LIMITS)
-    expect(await queries.ask({ type: 'keepAlive', leases: [7] }, LIMITS, { by: 'peer', check: () => {} })).toEqual([{ id: 7, ttl: 500 }])
+    expect(await queries.ask({ type: 'keepAlive', leases: [1] }, LIMITS, { by: 'peer', check: () => {} })).toEqual([{ id: 1, ttl: 500 }])
     expect(steps).toHaveLength(1)
     steps[0]()
     expect(await reading).toMatchObject({ revision: 1 })

@@ -36,7 +36,7 @@ it.each([
     return { proposed: { index: 1, result: Uint8Array.of(1), refused: [] } }
   }
   const init = {
-    member: { checkOpen: () => {}, group: {} }, node: { clock: new ManualClock(), newId: () => 'id' }, route: { peer: 'leader', send },
+    member: { checkOpen: () => {}, group: {} }, node: { self: 'self', clock: new ManualClock(), newId: () => 'id' }, route: { peer: 'leader', send },
     openGroup: () => ({ writes: { committedIn: () => committed, noteCommitted: () => {}, early: new EarlyAnswers() } })
   }
   const operations = new MemberWrites(init as unknown as MemberWritesInit)
