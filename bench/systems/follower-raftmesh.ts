@@ -78,4 +78,3 @@ function callsOverHttp (url: string): FollowerCalls {
     }
   }
 }
-

@@ -210,10 +210,14 @@ export class LeaderQueue {
   }
 }
 
-const hasRangeDeletion = ({ commands }: PendingWrite): boolean => commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded))
+function hasRangeDeletion ({ commands }: PendingWrite): boolean {
+  return commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded))
+}
 
 /** Returns whether the leader may hold back the result of a write of the KV, if that was slow to apply. */
-export const isBulk = (write: PendingWrite): boolean => hasRangeDeletion(write) || totalLoad(write.commands, loadOfCommand).work >= BULK_WORK
+export function isBulk (write: PendingWrite): boolean {
+  return hasRangeDeletion(write) || totalLoad(write.commands, loadOfCommand).work >= BULK_WORK
+}
 
 /** Returns the peers that can find their writes in the entry's note. */
 function sendersOf (sharing: readonly Admitted[]): string[] | undefined {
