@@ -75,6 +75,7 @@ async function queueUp (
   const ahead = await giveUpOnError(ticket, joining, async () => await queue.inTheWay(position, turn, joining))
   if (ahead === undefined) return await hold(context, queue, turn, ticket, { ttl, signal })
 
+  ticket.hasWaited = true
   onWait?.()
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(notFree(queue, wait ?? 0)))
   const waiting = waitLimit?.signal ?? signal

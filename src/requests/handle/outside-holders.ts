@@ -48,7 +48,10 @@ export async function writeForHolder<T> (handle: Handle, options: HolderOptions,
   const writeBy = async ({ clusterId, revision }: Absorbed): Promise<T> =>
     await write({ handle: viewOf(handle, clusterId, revision), hasEnded: id => id > 0 && id <= revision })
   const known = lastAbsorbed.get(handle)
-  const used = known !== undefined && known.clusterId === groupOf(handle) ? known : await askAbsorbed(handle, signal)
+  const clusterId = groupOf(handle)
+  // Most groups have absorbed none, so a guess saves the round trips of the query.
+  const guess = clusterId === undefined ? undefined : { clusterId, revision: 0 }
+  const used = (known?.clusterId === clusterId ? known : undefined) ?? guess ?? await askAbsorbed(handle, signal)
   try {
     return await writeBy(used)
   } catch (error) {

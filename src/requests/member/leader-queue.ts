@@ -204,7 +204,7 @@ export class LeaderQueue {
   #pauseAfter (write: PendingWrite, work: number): number {
     const ms = bulkPauseMs(this.group.lastApplyLagMs)
     if (ms > 0 && work >= BULK_WORK && this.init.clock.now() - this.#cronAt < RECENT_CRON_MS) return ms
-    return ms > 0 && write.commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded)) ? ms : 0
+    return ms > 0 && hasRangeDeletion(write) ? ms : 0
   }
 
   /** The command of a program's own machine must not be read as a bundle. */
@@ -226,6 +226,15 @@ function released (one: Admitted): Admitted | undefined {
     one.fail(error as Error)
     return undefined
   }
+}
+
+function hasRangeDeletion ({ commands }: PendingWrite): boolean {
+  return commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded))
+}
+
+/** Returns whether the leader may hold back the result of a write of the KV, if that was slow to apply. */
+export function isBulk (write: PendingWrite): boolean {
+  return hasRangeDeletion(write) || totalLoad(write.commands, loadOfCommand).work >= BULK_WORK
 }
 
 /** Returns the peers that can find their writes in the entry's note. */
