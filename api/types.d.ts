@@ -149,6 +149,13 @@ declare module 'raftmesh' {
   } | {
     type: 'delete';
     key: Key;
+  } | {
+    type: 'increment';
+    key: Key;
+    by?: number | undefined;
+    ttl?: Duration | undefined;
+    min?: number | undefined;
+    max?: number | undefined;
   };
   export class BootstrapError extends RaftMeshError {
     static readonly name: string;
@@ -169,6 +176,9 @@ declare module 'raftmesh' {
   }
   export class BusyError extends RaftMeshError {
     static readonly name: string;
+  }
+  export interface BytesMirror extends Mirror<Uint8Array> {
+    getText: (key: string | Uint8Array) => string | undefined;
   }
   export interface CatchUpProgress {
     readonly phase: 'waiting' | 'building' | 'receiving' | 'reading' | 'applying';
@@ -312,6 +322,7 @@ declare module 'raftmesh' {
     readonly faultTolerance?: number | undefined;
     readonly faults?: readonly string[] | undefined;
     readonly lacksOnlySpace?: boolean | undefined;
+    readonly cutOff?: boolean | undefined;
     readonly relayed?: readonly RelayedLink[] | undefined;
     readonly diskStalled?: boolean | undefined;
     readonly machineHang?: string | undefined;
@@ -420,6 +431,7 @@ declare module 'raftmesh' {
     createRevision?: Condition | undefined;
     modRevision?: Condition | undefined;
     lease?: Condition | undefined;
+    counter?: Condition | undefined;
     value?: Value | undefined;
   }
   export type Complete<T> = {
@@ -781,6 +793,8 @@ declare module 'raftmesh' {
   }
   export interface IncrementOptions extends WriteOptions {
     ttl?: Duration | undefined;
+    min?: number | undefined;
+    max?: number | undefined;
   }
   export interface Incremented extends Written {
     readonly value: number;
@@ -877,10 +891,9 @@ declare module 'raftmesh' {
     value: T;
     lease?: number | undefined;
     ttl?: SetOptions['ttl'];
-  } | {
-    type: 'delete';
-    key: Key;
-  };
+  } | Exclude<BatchOperation, {
+    type: 'set';
+  }>;
   export interface JsonComparison<T> extends Omit<Comparison, 'value'> {
     value?: T | undefined;
   }
@@ -925,6 +938,7 @@ declare module 'raftmesh' {
     scan: (options?: JsonScanOptions) => Promise<JsonPage<T>>;
     rows: (options?: JsonScanOptions) => AsyncIterableIterator<JsonRow<T>>;
     watch: (options?: WatchOptions) => Promise<JsonWatch<T>>;
+    mirror: (options?: MirrorOptions) => Promise<Mirror<T>>;
     publish: (topic: string, data: Input, options?: AbortOptions) => Promise<number>;
     subscribe: (topic: string, options?: AbortOptions) => Promise<JsonLiveSubscription<T>>;
   }
@@ -1097,6 +1111,7 @@ declare module 'raftmesh' {
     batch: (operations: readonly BatchOperation[], options?: WriteOptions) => Promise<Written>;
     txn: (txn: Txn, options?: WriteOptions) => Promise<TxnResult>;
     watch: (options?: WatchOptions) => Promise<Watch>;
+    mirror: (options?: MirrorOptions) => Promise<BytesMirror>;
     compact: (revision: number, options?: WriteOptions) => Promise<Written>;
     lease: (options?: LeaseOptions) => Promise<Lease>;
     readonly leases: LeaseOperations;
@@ -1316,6 +1331,29 @@ declare module 'raftmesh' {
     readonly dataDir: string;
     readonly encryptionKey?: JoinOptions['encryptionKey'];
   }
+  export interface Mirror<V> extends Iterable<[
+    string,
+    V
+  ]>, AsyncDisposable {
+    readonly revision: number;
+    readonly age: number;
+    readonly size: number;
+    get: (key: string | Uint8Array) => V | undefined;
+    has: (key: string | Uint8Array) => boolean;
+    keys: () => IteratorObject<string, undefined>;
+    values: () => IteratorObject<V, undefined>;
+    entries: () => IteratorObject<[
+      string,
+      V
+    ], undefined>;
+    close: () => Promise<void>;
+  }
+  export interface MirrorOptions extends AbortOptions {
+    prefix?: string | Uint8Array | undefined;
+    maxBytes?: Size | undefined;
+    confirmEvery?: Duration | undefined;
+    consistency?: 'linearizable' | 'stale' | undefined;
+  }
   export type Missed = 'skip' | 'once' | 'all';
   export interface NamedBarrier {
     readonly name: string;
@@ -1421,6 +1459,10 @@ declare module 'raftmesh' {
   export interface OtherGroup {
     readonly clusterId: string;
     readonly peers: readonly string[];
+  }
+  export class OutOfBoundsError extends RaftMeshError {
+    static readonly name: string;
+    readonly key?: string | undefined;
   }
   export type Outcome = 'refused' | 'unknown';
   export type Overlap = 'skip' | 'queue' | 'allow';
@@ -2184,11 +2226,6 @@ declare module 'raftmesh' {
   } | {
     type: 'get';
     key: Key;
-  } | {
-    type: 'increment';
-    key: Key;
-    by?: number | undefined;
-    ttl?: Duration | undefined;
   } | ({
     type: 'scan';
     limit?: number | undefined;
@@ -2451,6 +2488,7 @@ declare module 'raftmesh/spawn' {
   import { BootstrapOptions } from 'raftmesh';
   import { BootstrapStatus } from 'raftmesh';
   import { BusyError } from 'raftmesh';
+  import { BytesMirror } from 'raftmesh';
   import { CatchUpProgress } from 'raftmesh';
   import { ChangeItemOptions } from 'raftmesh';
   import { ChangeOptions } from 'raftmesh';
@@ -2611,6 +2649,8 @@ declare module 'raftmesh/spawn' {
   import { MemberId } from 'raftmesh';
   import { MemberOperations } from 'raftmesh';
   import { MembershipError } from 'raftmesh';
+  import { Mirror } from 'raftmesh';
+  import { MirrorOptions } from 'raftmesh';
   import { Missed } from 'raftmesh';
   import { NamedBarrier } from 'raftmesh';
   import { NamespaceDeletedError } from 'raftmesh';
@@ -2625,6 +2665,7 @@ declare module 'raftmesh/spawn' {
   import { NotLeaderError } from 'raftmesh';
   import { OnSplit } from 'raftmesh';
   import { OtherGroup } from 'raftmesh';
+  import { OutOfBoundsError } from 'raftmesh';
   import { Outcome } from 'raftmesh';
   import { Overlap } from 'raftmesh';
   import { Page } from 'raftmesh';
@@ -2781,6 +2822,7 @@ declare module 'raftmesh/spawn' {
   export { BootstrapOptions };
   export { BootstrapStatus };
   export { BusyError };
+  export { BytesMirror };
   export { CatchUpProgress };
   export { ChangeItemOptions };
   export { ChangeOptions };
@@ -2941,6 +2983,8 @@ declare module 'raftmesh/spawn' {
   export { MemberId };
   export { MemberOperations };
   export { MembershipError };
+  export { Mirror };
+  export { MirrorOptions };
   export { Missed };
   export { NamedBarrier };
   export { NamespaceDeletedError };
@@ -2955,6 +2999,7 @@ declare module 'raftmesh/spawn' {
   export { NotLeaderError };
   export { OnSplit };
   export { OtherGroup };
+  export { OutOfBoundsError };
   export { Outcome };
   export { Overlap };
   export { Page };
@@ -3118,6 +3163,7 @@ declare module 'raftmesh/testing' {
   import { ClientOptions } from 'raftmesh';
   import { Cluster } from 'raftmesh';
   import { CreateNodeOptions } from 'raftmesh';
+  import { Duration } from 'raftmesh';
   import { JoinOptions } from 'raftmesh';
   import { RaftNode } from 'raftmesh';
   import { StateMachine } from 'raftmesh';
@@ -3125,6 +3171,10 @@ declare module 'raftmesh/testing' {
   export interface CheckMachineOptions<Machine extends StateMachine = StateMachine> {
     commands: readonly TestCommand[];
     state?: ((machine: Machine) => unknown) | undefined;
+  }
+  export interface TestClientOptions extends ClientOptions {
+    namespace?: string | undefined;
+    beside?: TestNode | undefined;
   }
   export type TestCommand = Uint8Array | string | {
     readonly data: Uint8Array | string;
@@ -3136,12 +3186,10 @@ declare module 'raftmesh/testing' {
     readonly nodes: readonly TestNode[];
     readonly directory: string;
     at: (index: number) => TestNode;
-    client: (options?: ClientOptions & {
-      namespace?: string | undefined;
-    }) => Promise<Client>;
+    client: (options?: TestClientOptions) => Promise<Client>;
     join: (namespace: string, options?: TestJoinOptions) => Promise<Cluster[]>;
     leader: (options?: TestWaitOptions) => Promise<TestNode>;
-    partition: (...sides: ReadonlyArray<readonly TestNode[]>) => Promise<void>;
+    partition: (...sides: ReadonlyArray<ReadonlyArray<TestNode | Client>>) => Promise<void>;
     heal: () => Promise<void>;
     runDueJobs: (options?: TestWaitOptions) => Promise<void>;
     close: () => Promise<void>;
@@ -3151,6 +3199,7 @@ declare module 'raftmesh/testing' {
     namespace?: string | undefined;
     join?: TestJoinOptions | undefined;
     node?: TestNodeOptions | undefined;
+    delay?: Duration | undefined;
   }
   export interface TestNode {
     readonly index: number;

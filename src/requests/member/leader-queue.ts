@@ -103,7 +103,7 @@ export class LeaderQueue {
    */
   add (
     { write, checked }: EntryWrite, waitMs: number,
-    { origin = '', sender, leaseOwner, needsVersion, outgoing }: RequestOptions
+    { origin = '', sender, leaseOwner, needsVersion, outgoing }: Partial<RequestOptions>
   ): Promise<Proposed> {
     const { clock, kv, maxBytes } = this.init
     const now = clock.now()
