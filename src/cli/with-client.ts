@@ -1,10 +1,15 @@
 import { systemClock } from '../base/async/clock.js'
+import { untilSettled } from '../base/async/signals.js'
 import { NotAuthorizedError, UnknownNamespaceError } from '../errors.js'
 import { checkNamespace, isNamespace } from '../api/validate.js'
+import { whenCleanedUp } from '../recipes/shared/clean-up.js'
 import { keyRing } from './key-file.js'
 import { reachNode, REQUEST_MS, requestTimeout } from './reach.js'
 import type { Command, Handler } from './command.js'
 import type { ReachedNode } from './reached-node.js'
+
+/** Time in which a clean-up, such as the cancellation of a ticket, can leave before the client closes, in ms. */
+const CLEAN_UP_MS = 250
 
 interface ClientUse {
   /** The command takes --timeout as the time to wait for others, not as that of a request. */
@@ -45,6 +50,10 @@ export function withClient (handler: Handler, use: ClientUse = {}): Command['run
       if (!(error instanceof NotAuthorizedError) || parsed.list('peer').length === 0 || parsed.text('token-file') !== undefined) throw error
       throw new NotAuthorizedError(`${error.message}. To act with the rights of a node, run this on its machine with --data DIR, ` +
         'or pass its operator token with --token-file', { cause: error })
+    } finally {
+      // A member that is cut off keeps a request for a while, and must get its cancellation too.
+      const cleaning = whenCleanedUp(client)
+      if (cleaning !== undefined) await untilSettled(systemClock, CLEAN_UP_MS, cleaning)
     }
   }
 }

@@ -1,10 +1,8 @@
 import { LeaseLostError, RaftMeshError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
-import { untilSettled } from '../../base/async/signals.js'
 import { slowStopMs } from '../../node/stop/slow-stop.js'
 import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
-import { whenCleanedUp } from '../../recipes/shared/clean-up.js'
 import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
 import { GRACE_MS, runCommand } from '../child.js'
 import { printProgress } from '../output.js'
@@ -20,8 +18,6 @@ import type { Recipes } from '../../recipes/recipes.js'
 /** Exit codes besides those of the command itself: others hold the lock; the lock was lost. */
 export const NOT_FREE = 75
 const LOST = 76
-/** Time in which the cancellation of a ticket can leave before this process ends, in ms. */
-const CANCEL_MS = 250
 
 /** Runs a command while holding a lock. Returns the command's exit code. */
 export async function runLock (client: Recipes, parsed: Parsed, context: DataContext): Promise<number> {
@@ -87,8 +83,6 @@ async function acquire (client: Recipes, name: string, parsed: Parsed, context: 
   try {
     return await client.lock(name, { ttl, wait, signal })
   } catch (error) {
-    // A member that is cut off keeps the request for a while, and must get its cancellation too.
-    await untilSettled(systemClock, CANCEL_MS, Promise.resolve(whenCleanedUp(client)))
     if (error instanceof WaitOverError) return error
     // Only a command that was waiting already goes on. Commands that a timer starts must not pile up during an outage.
     if (wait !== undefined || !(error instanceof LeaseLostError)) throw error
