@@ -18,6 +18,8 @@ import type { RecipeContext } from '../../../recipes/shared/context.js'
 const DEFAULT_ATTEMPTS = 50
 const MAX_ATTEMPTS = 10_000
 const CONTENTION = { minMs: 8, maxMs: 500 }
+/** Pauses while another update has reserved the key. The last winner begins with the longest, or near callers would keep winning. */
+const RESERVED = { minMs: 8, maxMs: 250 }
 
 type Lifetime = Pick<SetOptions, 'ttl' | 'lease'> & { keepTtl?: true }
 
@@ -55,7 +57,8 @@ export async function updateJson<T> (
       if (reserved === 'busy') {
         turn.pass()
         // The request counts towards the pause, so that a distant caller asks as often as a near one.
-        await pause(clock, Math.max(0, askedAt + backoffMs(losses, CONTENTION, random) - clock.now()), linked.signal)
+        const ms = backoffMs(reservation.hasWonBefore ? Infinity : losses, RESERVED, random)
+        await pause(clock, Math.max(0, askedAt + ms - clock.now()), linked.signal)
         continue
       }
       const row = reserved === undefined ? await turn.read({ signal, peer }) : reserved.row

@@ -44,8 +44,11 @@ export class Reservation implements Disposable {
     contended.get(context.kv)?.delete(this.#name)
   }
 
+  /** Whether the previous update of this handle has just won against others. */
+  get hasWonBefore (): boolean { return this.#earlier !== undefined }
+
   /** Whether the next attempt should begin with {@link take}. After a contended update, it would probably lose otherwise. */
-  get isWanted (): boolean { return this.#isUsable && (this.#hasLost || this.#earlier !== undefined) }
+  get isWanted (): boolean { return this.#isUsable && (this.#hasLost || this.hasWonBefore) }
 
   /** Reserves the key for at least `ms`, and reads it. Returns `busy` if another update has it, and undefined to go on without. */
   async take (ms: number): Promise<{ row: Row | undefined } | 'busy' | undefined> {
