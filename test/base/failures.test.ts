@@ -27,7 +27,7 @@ it('gives each class of error its meaning', () => {
   const classes: Record<string, string[]> = {}
   for (const [name, make] of ALL) (classes[describeMeaning(make())] ??= []).push(name.replace('Error', ''))
   // The meaning of all that the table does not name.
-  expect(classes['repeats all, works, member']).toHaveLength(15)
+  expect(classes['repeats all, works, member']).toHaveLength(16)
   delete classes['repeats all, works, member']
   expect(Object.entries(classes).map(([meaning, names]) => `${meaning}: ${names.sort().join(' ')}`).sort()).toMatchInlineSnapshot(`
     [

@@ -87,8 +87,8 @@ export function isText (value: unknown): boolean {
 export function hasSafeNumbers (value: unknown): boolean {
   if (typeof value === 'number') return Number.isSafeInteger(value) && value >= 0
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return true
-  // The amount and the result of an increment are the only numbers with a sign.
-  const isSigned = 'type' in value && value.type === 'increment'
+  // Only the numbers of increments and of comparisons with counters have a sign.
+  const isSigned = ('type' in value && value.type === 'increment') || ('target' in value && value.target === 'counter')
   return Object.values(value).every(field => hasSafeNumbers(isSigned && typeof field === 'number' ? Math.abs(field) : field))
 }
 

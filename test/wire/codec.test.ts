@@ -112,7 +112,7 @@ describe('Raft messages', () => {
 
 describe('link frames', () => {
   it('are the same after encoding and decoding', () => {
-    expect(decodeHello(decodeLinkFrame(encodeHello('log')))).toEqual({ major: 1, minor: 4, lane: 'log' })
+    expect(decodeHello(decodeLinkFrame(encodeHello('log')))).toEqual({ major: 1, minor: 5, lane: 'log' })
     expect(decodeLinkFrame(encodePing(true)).ping).toEqual({ holding: true })
     expect(decodeLinkFrame(encodePing(false)).ping).toEqual({ holding: false })
     expect(decodeLinkFrame(encodeRefusal('BusyError', 'later')).refusal).toEqual({ code: 'BusyError', message: 'later' })
