@@ -115,7 +115,7 @@ describe('the benchmark', () => {
 
   it('parses its options, and refuses unknown ones', () => {
     expect(parseOptions(['--seconds', '2', '--concurrency', '1,8', '--only', 'reads', '--peers', 'none'])).toMatchObject({ seconds: 2, concurrency: [1, 8], parts: ['reads'], peers: [] })
-    expect(parseOptions([])).toMatchObject({ concurrency: [1, 16, 64, 256, 1_024], parts: ['callers', 'writes', 'reads', 'failover'], valueBytes: 256 })
+    expect(parseOptions([])).toMatchObject({ concurrency: [1, 16, 64, 256, 1_024], parts: ['callers', 'writes', 'reads', 'failover', 'round-trips'], valueBytes: 256 })
     expect(parseOptions(['--only', 'groups', '--groups', '5,50', '--peers', 'nats'])).toMatchObject({ parts: ['groups'], groups: [5, 50], peers: [], nats: true })
     expect(parseOptions(['--only', 'queues', '--only', 'locks', '--peers', 'bullmq'])).toMatchObject({ parts: ['locks', 'queues'], peers: [], bullmq: true })
     for (const bad of [['--seconds', '0'], ['--concurrency', '1,x'], ['--only', 'naps'], ['--peers', 'zookeeper'], ['--nonsense'], ['extra']]) {

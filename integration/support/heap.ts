@@ -26,6 +26,8 @@ export class Heap {
     for (const [at, holder] of found) {
       // An earlier snapshot contains the texts of all values.
       if (holder.type === 'object' && holder.name === Heap.name) continue
+      // V8's table of strings is weak, but its edges are not marked so.
+      if (holder.type === 'synthetic' && holder.name === '(Internalized strings)') continue
       for (let edge = firstEdge[at / nodeSize]; edge < firstEdge[at / nodeSize + 1]; edge += edgeSize) {
         const [kind, to] = [meta.edge_types[0][edges[edge]], edges[edge + 2]]
         if (kind === 'weak' || found.has(to)) continue

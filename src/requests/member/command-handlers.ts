@@ -337,8 +337,8 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     round: request.propose?.round,
     needsVersion: request.propose?.needsVersion,
     signal: undefined,
-    // Set for members too, because the member that gets this next may know already that the caller was removed.
     sender: peer,
+    // Set for members too, because the member that gets this next may know already that the caller was removed.
     origin: by
   }
   const field = fieldOf(request, NAMESPACE_FIELDS)

@@ -431,7 +431,7 @@ const UNMEASURED = [
   // They send nothing.
   'lock.fence', 'permit.fence', 'leadership.fence', 'lease.remaining',
   // They return all there is, and have no limit.
-  'leases.list', 'cron.list',
+  'leases.list', 'cron.list', 'json.mirror',
   // The first is `resign`. The second only converts the values of a queue.
   'leadership.release', 'json.queue'
 ]

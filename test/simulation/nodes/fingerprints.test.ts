@@ -216,7 +216,9 @@ describe('a lease id that a wrong leader has given out', () => {
   /** Returns a lease whose id is that of another one, on the healthy members. */
   function collision (): { triangle: Triangle, wrong: Awaited<ReturnType<Cluster['lease']>>, isRightKept: () => boolean } {
     const triangle = new Triangle({ every })
-    const { cluster } = hostOf(triangle.between)
+    // A follower would answer from its own state, which is right.
+    const cluster = triangle.client(triangle.leader, triangle.between)
+    triangle.await('the client finds the leader', async () => await cluster.set('first', 'write'))
     strike(triangle, triangle.leader, 'missing')
     // All three share an entry. The leader counts one revision more than the others.
     const [, wrong] = triangle.await('the leases are granted', async () => await Promise.all([

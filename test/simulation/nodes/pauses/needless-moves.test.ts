@@ -61,7 +61,7 @@ forCallers('stays at a leader that is slow but answers', (stage, _, handle, sent
   const { leader, now } = stage
   const group = stage.host(leader).group!
   const propose = group.propose.bind(group)
-  vi.spyOn(group, 'propose').mockImplementation(async (...args) => (await Promise.all([propose(...args), stage.world.sleep(6_000)]))[0])
+  vi.spyOn(group, 'propose').mockImplementation(async (...args) => await stage.world.sleep(6_000).then(async () => await propose(...args)))
   write(stage, handle, 1)
   expect(stage.now - now).toBeGreaterThan(6_000)
   expect(writesIn(sent)).toEqual([leader.name])
