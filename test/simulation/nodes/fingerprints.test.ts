@@ -8,6 +8,7 @@ import { Random } from '../random.js'
 import { parseHeader } from '../../../src/backup/backup-file.js'
 import type { RowDamage } from './damaged-rows.js'
 import type { Plan } from './plan.js'
+import type { Handle } from './programs/program.js'
 import type { SimNode } from './sim-node.js'
 import type { KvMachine } from '../../../src/kv/index.js'
 import type { Cluster } from '../../../src/member/cluster.js'
@@ -41,11 +42,11 @@ function change (triangle: Triangle, node: SimNode, ops: StoreOp[]): void {
 }
 
 /** Both branches write one key, so the tally and the revisions stay equal. */
-async function branch (cluster: Cluster, key = 'k'): Promise<void> {
+async function branch (cluster: Handle, key = 'k'): Promise<void> {
   await cluster.txn({ compare: [{ key, value: 'new' }], then: [{ type: 'set', key: 'seen', value: `right ${key}` }], else: [{ type: 'set', key: 'seen', value: `wrong ${key}` }] })
 }
 
-const COMMANDS: Record<string, readonly [RowDamage, (cluster: Cluster, key?: string) => Promise<unknown>]> = {
+const COMMANDS: Record<string, readonly [RowDamage, (cluster: Handle, key?: string) => Promise<unknown>]> = {
   'hides a row': ['missing', async (cluster, key = 'k') => await cluster.txn({ compare: [{ key, version: 0 }], then: [{ type: 'set', key, value: `again ${key}` }] })],
   'returns an older version': ['older version', branch],
   'skips a part of a scan': ['missing', async (cluster, key = 'k') => await cluster.deleteRange({ prefix: key })]
