@@ -63,6 +63,7 @@ describe('counters and keys that expire', () => {
   it('increment keeps to --min and --max', async () => {
     expect(await type(['increment', NS, 'bounded', '--by=-1', '--min=-1', '--max', '0'])).toBe('-1')
     await expect(type(['increment', NS, 'bounded', '--by=-1', '--min=-1'])).rejects.toThrow('below the min of -1')
+    await expect(type(['increment', NS, 'bounded', '--min=-1'])).rejects.toThrow('has a min but no amount')
     await expect(type(['increment', NS, 'bounded', '--by=2', '--max', '0'])).rejects.toThrow('above the max of 0')
   })
 

@@ -92,6 +92,16 @@ describe('keys', () => {
     expect(await http.status('/v1/txn', { method, body: { then: body.then } })).toBe(409)
   })
 
+  it('are not changed by a write whose body would be ignored, or whose min has no amount', async () => {
+    const [method, path] = ['POST', '/v1/kv/bodiless?increment=-1']
+    const refused = await http.call(path, { method, body: { min: 0 } })
+    expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining('query parameters increment, min, max, ttl')])
+    expect(await http.status('/v1/txn', { method, body: { then: [{ type: 'increment', key: 'bodiless', min: 0 }] } })).toBe(400)
+    for (const body of ['', '{}', '{ }\n']) expect(await http.status(path, { method, body })).toBe(200)
+    expect(await http.status('/v1/kv/bodiless', { method: 'DELETE', body: { version: 9 } })).toBe(400)
+    expect(await clusters[0].getText('bodiless')).toBe('-3')
+  })
+
   it('are incremented, scanned and counted', async () => {
     expect(await http.json('/v1/kv/sum/a?increment=-2', { method: 'POST' })).toMatchObject({ value: -2 })
     const then = [{ type: 'increment', key: 'sum/b', by: 7 }, { type: 'scan', prefix: 'sum/', limit: 1 }, { type: 'count', prefix: 'sum/' }]

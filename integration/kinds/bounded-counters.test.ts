@@ -62,8 +62,25 @@ describe.each(KINDS)('a node of %s', kind => {
     await expect(member.json().txn({ compare: [{ key: 'word', counter: 10 }] })).rejects.toMatchObject({ name: InvalidValueError.name, key: 'word' })
   })
 
+  it('compares only the counters that it can increment', async () => {
+    const { member } = handles
+    const compare = [{ key: 'huge', counter: { above: 0 } }]
+    await member.set('huge', String(Number.MAX_SAFE_INTEGER))
+    expect((await member.txn({ compare })).succeeded).toBe(true)
+    await member.set('huge', String(2 ** 53))
+    await expect(member.txn({ compare })).rejects.toMatchObject({ name: InvalidValueError.name, key: 'huge' })
+    await expect(member.increment('huge', -1)).rejects.toThrow(InvalidValueError)
+  })
+
+  it('refuses options in a Map, and min without an amount', async () => {
+    for (const kv of [handles.member, handles.client, handles.member.json()]) {
+      await expect(kv.increment('bad', -1, new Map([['min', 0]]) as object)).rejects.toThrow('got a Map')
+      await expect(kv.increment('bad', undefined, { min: 0 })).rejects.toThrow('has a min but no amount')
+    }
+  })
+
   it.each([{ min: undefined }, { max: null }, { min: 0.5 }, { max: '3' }, { min: 2, max: 1 }] as object[])('refuses the bounds %o', async bounds => {
     await expect(handles.member.increment('bad', -1, bounds)).rejects.toThrow(InvalidArgumentError)
-    await expect(handles.member.json().batch([{ type: 'increment', key: 'bad', ...bounds }])).rejects.toThrow(InvalidArgumentError)
+    await expect(handles.member.json().batch([{ type: 'increment', key: 'bad', by: -1, ...bounds }])).rejects.toThrow(InvalidArgumentError)
   })
 })

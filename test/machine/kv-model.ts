@@ -246,6 +246,7 @@ export class KvModel {
     const row = this.state.rows.get(byteString(key))
     if (target === 'value') return row !== undefined && byteString(row.value) === byteString(operand)
     const number = row === undefined ? 0 : target === 'counter' ? counterIn(row) : { version: row.version, create: row.createRevision, mod: row.modRevision, lease: row.lease }[target]
+    if (!Number.isSafeInteger(number)) throw new Refusal('overflow')
     return { '=': number === operand, '!=': number !== operand, '<': number < operand, '>': number > operand }[relation]
   }
 }

@@ -53,6 +53,21 @@ function tooLarge (most: number): HttpError {
   return new HttpError(413, 'TooLargeError', `The body of a request may have at most ${most} bytes`, { Connection: 'close' })
 }
 
+/** Returns false if the headers show that there is no body. Only HTTP/1 must announce one. */
+export function mayHaveBody ({ incoming, request: { headers } }: Exchange): boolean {
+  return incoming?.httpVersionMajor !== 1 || headers.has('transfer-encoding') || Number(headers.get('content-length')) > 0
+}
+
+/** Matches `{}` and an empty body. Many clients send one of them with every write. */
+const NO_CONTENT = /^\s*(?:\{\s*\}\s*)?$/
+
+/** Refuses the body of a write that takes none, because a condition in it would be ignored. `parameters` are those of its query. */
+export function checkNoContent (body: Uint8Array, parameters: readonly string[]): void {
+  if (body.byteLength === 0 || NO_CONTENT.test(Buffer.from(body).toString('latin1'))) return
+  const advice = parameters.length === 0 ? 'leave it out' : `use the query parameters ${parameters.join(', ')}`
+  throw new InvalidArgumentError(`This request takes no body, so nothing was changed: ${advice}`)
+}
+
 /**
  * Parses a body. An empty one counts as an empty object, so that options need not be sent.
  *

@@ -4,7 +4,7 @@ import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { defaultLimits } from '../../api/options.js'
 import { expiryOf, principalOf } from '../../access/tokens.js'
 import { accepts } from './accepts.js'
-import { parseJsonBody, readBody } from './body.js'
+import { checkNoContent, mayHaveBody, parseJsonBody, readBody } from './body.js'
 import { bearerOf } from './callers.js'
 import { retryLater } from './event-stream.js'
 import { isRead } from './exchange.js'
@@ -199,7 +199,7 @@ export class RequestServer {
       if (endpoint.admin === true) await this.#checkAdmin(() => caller.isOperator, 'use the secret of the gateway')
       checkConditions(endpoint, request)
       const stream = (source: EventSource): Reply => this.#stream(caller, source)
-      const body = await this.#bodyOf(endpoint, running)
+      const body = readsBody(endpoint, exchange) ? await this.#bodyOf(endpoint, running) : undefined
       if (!isRead(request) && this.pauses.isRecent) await checkStillConnected(exchange.signal())
       return await endpoint.handle({ caller, request, context, body, signal: exchange.signal(), params, query, stream })
     }
@@ -218,7 +218,7 @@ export class RequestServer {
         return reply
       }
       const shape = endpoint.shapeOf?.(cluster ?? { limits: defaultLimits })
-      const body = endpoint.body === undefined ? undefined : await this.#bodyOf(endpoint, running, shape)
+      const body = readsBody(endpoint, exchange) ? await this.#bodyOf(endpoint, running, shape) : undefined
       const signal = exchange.signal()
       if (!isRead(request) && this.pauses.isRecent) await checkStillConnected(signal)
       const call = { caller, request, context, body, signal, params, query, stream, namespace, cluster, client, share }
@@ -237,12 +237,12 @@ export class RequestServer {
     cleaning.then(async () => { await client.close() }).catch(() => { /* its node has stopped */ }).finally(() => this.#cleaningClients--)
   }
 
-  async #bodyOf ({ body, needsBody }: Endpoint, running: Running, shape?: JsonShape): Promise<unknown> {
-    if (body === undefined) return undefined
+  async #bodyOf ({ query, body, needsBody }: Endpoint, running: Running, shape?: JsonShape): Promise<unknown> {
     const bytes = await readBody(running.exchange, this.context.options.limits.body, count => {
       this.#bodyBytes.take(running.caller, count)
       running.bodyBytes += count
     })
+    if (body === undefined) return checkNoContent(bytes, query instanceof z.ZodObject ? Object.keys(query.shape) : [])
     if (needsBody === true && bytes.byteLength === 0) {
       throw new InvalidArgumentError('The body is empty: send JSON, as GET /openapi.json describes it')
     }
@@ -267,6 +267,11 @@ export class RequestServer {
       return source(signal)
     })
   }
+}
+
+/** A write that takes no body reads it too, in order to refuse it. */
+function readsBody ({ body }: Endpoint, exchange: Exchange): boolean {
+  return body !== undefined || (!isRead(exchange.request) && mayHaveBody(exchange))
 }
 
 const namespaceIn = (request: RequestHead): string => new URL(request.url).searchParams.get('ns') ?? ''

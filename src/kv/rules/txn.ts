@@ -97,6 +97,7 @@ function matches (view: View, compare: Compare): boolean | RefusalReason {
   const numbers = { version: row?.version ?? 0, create: row?.createRevision ?? 0, mod: row?.modRevision ?? 0, lease: row?.lease ?? 0 }
   const number = compare.target === 'counter' ? counterOf(row) : numbers[compare.target]
   if (number === undefined) return 'not-a-number'
+  if (compare.target === 'counter' && !Number.isSafeInteger(number)) return 'overflow'
   switch (compare.relation) {
     case '=': return number === compare.operand
     case '!=': return number !== compare.operand

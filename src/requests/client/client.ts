@@ -1,6 +1,6 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { forCaller, traceCalls, traceStream } from '../../base/caller-stack.js'
-import { factsOf, InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { factsOf, InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError, withMessage } from '../../errors.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { hex } from '../../base/bytes.js'
 import { backupStream, decodeSnapshotFacts } from '../../backup/backup.js'
@@ -191,7 +191,13 @@ export class Client extends AdminHandle implements ClientApi {
     const [revision, index] = [this.#barrierRevision, this.#barrierIndex]
     const answer = await this.#request(query, options)
     const isFresh = query.type === 'machine' ? (answer as Answer<'machine'>).index >= index : (answer as Freshness).revision >= revision
-    return isFresh ? answer : await this.#request(withoutStaleness(query), options)
+    if (isFresh) return answer
+    try {
+      return await this.#request(withoutStaleness(query), options)
+    } catch (error) {
+      if (!(error instanceof UnavailableError || error instanceof NoLeaderError) || error === options?.signal?.reason) throw error
+      throw withMessage(error, `The member has not reached this client's last barrier, so the read needed a leader. ${error.message}`)
+    }
   }
 
   #request<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {

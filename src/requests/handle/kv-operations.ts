@@ -358,6 +358,10 @@ function limitOf (limit: unknown): { limit?: number } {
 function increment (key: unknown, by: unknown, options: Pick<IncrementOptions, 'ttl' | 'min' | 'max'>, what: string): OpOf<'increment'> {
   const amount = checkNumber(by, 1, 'The amount of an increment', ANY_INTEGER)
   checkConditions(options, boundKeys, what)
+  // An unset variable must not turn a decrease into an increase.
+  if (by === undefined && options.min !== undefined) {
+    throw new InvalidArgumentError(`${what} has a min but no amount, so nothing was changed: pass the amount, such as -1`)
+  }
   const bounds: { min?: number, max?: number } = {}
   for (const name of boundKeys) if (name in options) bounds[name] = integer(options[name], `${name} of ${what}`, -MAX_INDEX)
   const { min = -Infinity, max = Infinity } = bounds
@@ -400,6 +404,7 @@ function conditions (condition: Condition, what: string, least: number): Array<[
   }
   const bounds = typeof condition === 'number' ? { is: condition } : condition
   checkOptions(bounds, Object.keys(relations), what)
+  if (Object.keys(bounds).length === 0) throw new InvalidArgumentError(`${what} compares nothing: give is, not, above or below`)
   return Object.entries(bounds).map(([name, operand]) => [relations[name as keyof typeof relations], integer(operand, what, least)])
 }
 

@@ -27,8 +27,8 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
     'split it, or name the keys one by one'),
   'not-a-number': () => new InvalidValueError('Cannot increment a key whose value is not a decimal integer such as "42" or "-7", ' +
     'or compare it as a counter: nothing was written. Set the key to a number, or delete it'),
-  overflow: () => new InvalidValueError(`Cannot increment a key beyond ±${Number.MAX_SAFE_INTEGER}: ` +
-    'nothing was written. Set the key to a smaller number'),
+  overflow: () => new InvalidValueError(`Cannot increment a key beyond ±${Number.MAX_SAFE_INTEGER}, ` +
+    'or compare such a key as a counter: nothing was written. Set the key to a smaller number'),
   'out-of-bounds': () => outOfBounds('An increment would pass its min or max'),
   'quota-exceeded': () => quotaExceeded('delete data, or have an admin raise the quota'),
   'too-large': () => new TooLargeError('The transaction reads more than fits into one response, or acknowledges ' +

@@ -8,7 +8,7 @@ it('only bounds and comparisons of counters need command set 15', () => {
   const commands = [
     toIncrement('k', 1), toBatch([{ type: 'increment', key: 'k' }]), toTxn({ compare: [{ key: 'k', version: 1 }] }),
     toIncrement('k', 1, { min: 0 }), toBatch([{ type: 'increment', key: 'k', max: 0 }]), toTxn({ compare: [{ key: 'k', counter: 1 }] }),
-    toTxn({ else: [{ type: 'increment', key: 'k', min: 0 }] })
+    toTxn({ else: [{ type: 'increment', key: 'k', by: -1, min: 0 }] })
   ]
   expect(commands.map(command => neededSet(decodeKvCommand(encodeKvCommand(command))))).toEqual([1, 1, 1, 15, 15, 15, 15])
 })
@@ -23,4 +23,16 @@ it('a bound has a tag that 0.7.0 cannot read, and that tag always has a bound', 
 
 it('an OutOfBoundsError from a peer stays a refusal', () => {
   expect(errorFromWire(OutOfBoundsError.name, 'sold out')).toBeInstanceOf(OutOfBoundsError)
+})
+
+it('min needs an amount, but max and ttl do not', () => {
+  const op = { type: 'increment', key: 'k', by: undefined, min: 0 } as const
+  for (const call of [() => toIncrement('k', undefined, { min: 0, max: 9 }), () => toBatch([op]), () => toTxn({ then: [op] })]) {
+    expect(call).toThrow('has a min but no amount')
+  }
+  expect(toIncrement('k', undefined, { max: 9, ttl: 5 }).then).toMatchObject([{ by: 1, max: 9, ttl: 5 }])
+})
+
+it.each(['counter', 'version'])('empty limits for %s are refused beside another condition', name => {
+  expect(() => toTxn({ compare: [{ key: 'k', exists: true, [name]: {} }] })).toThrow(`${name} of comparison 0 compares nothing`)
 })

@@ -66,3 +66,17 @@ it.each<[string, ConsumeOptions, Error, number]>([
   expect(logged.map(([message]) => message).filter(message => message.includes('dead')))
     .toEqual([`item 1 of queue q has failed on attempt ${last}, and is now a dead letter`])
 })
+
+it.each([['fail', false], ['fail', true], ['release', false]] as const)(
+  'says once that an item is a dead letter after its handler has called %s (and throws: %s)', async (method, throws) => {
+    const { world, queue, logged, stop } = await loggingQueue()
+    await world.run(queue.configure({ maxAttempts: 2 }))
+    await world.run(queue.consume(async item => {
+      if (item.attempts === 2) stop.abort()
+      await (method === 'fail' ? item.fail(new Error('down')) : item.release())
+      if (throws) throw new Error('down')
+    }, { signal: stop.signal }))
+    expect(logged.map(([message]) => message).filter(message => message.includes('dead')))
+      .toEqual(['item 1 of queue q has failed on attempt 2, and is now a dead letter'])
+  }
+)

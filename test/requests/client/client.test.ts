@@ -194,6 +194,14 @@ describe('Client', () => {
     expect(asked.slice(1).map(({ body }) => body.get?.consistency)).toEqual([consistency.toUpperCase(), 'LINEARIZABLE', consistency.toUpperCase()])
   })
 
+  it('names the barrier if a stale read fails because its member is behind it', async () => {
+    const old: Response = { id: 1, got: { ...got('old').got as Got, freshness: { revision: 6 } } }
+    const refusals = Array.from({ length: 500 }, () => new NoLeaderError('no leader'))
+    const { clock, client } = setup(new Map([[a, [{ id: 1, index: { index: 9, revision: 7 } }, old, ...refusals]]]))
+    await run(clock, client.barrier())
+    await expect(run(clock, client.get('k', { consistency: 'stale' }))).rejects.toThrow(/not reached this client's last barrier.*no leader/)
+  })
+
   it('sends the next request to the leader that a response names', async () => {
     const { clock, client, asked } = setup(new Map([[a, [{ ...written(1), leader: b.toString() }]], [b, [written(2)]]]))
     await run(clock, client.set('k', 'v'))
