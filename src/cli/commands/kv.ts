@@ -192,8 +192,8 @@ export const kvCommands = {
     summary: 'add to the integer in a key, and print the result',
     options: {
       by: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'the amount (default 1). Subtract with --by=-1' },
-      min: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'refuse a decrease whose result would be below N. Needs --by' },
-      max: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'refuse an increase whose result would be above N' },
+      min: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'refuse a decrease to below N. Needs --by' },
+      max: { type: 'string', value: 'N', least: -Number.MAX_SAFE_INTEGER, help: 'refuse an increase to above N' },
       ttl: { type: 'string', value: 'MS', least: 1, help: 'delete the key after this time, unless it already has a ttl or a lease' },
       ...reach
     },
