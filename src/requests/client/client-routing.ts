@@ -48,8 +48,8 @@ interface PeerRecord {
   overdue: number
   /** Whether its group claims to have taken over the client's group. It gets no requests then. */
   claims: boolean
-  /** Error message of the last request, if it failed. */
-  problem?: { readonly message: string, readonly reason: string, readonly isLost?: boolean }
+  /** Error of the last request, if it failed. `servedBefore`: for a response, the number of requests that were served before it. */
+  problem?: { readonly message: string, readonly reason: string, readonly isLost?: boolean, readonly servedBefore?: number }
 }
 
 /** Maximum number of peers named in a report. */
@@ -72,6 +72,7 @@ export class ClientRouting {
   #turn: number
   /** Counts the responses of the client's own group. */
   #responses = 0
+  #served = 0
   /** The last refusal of another group since the client's own group responded. */
   #foreign: { readonly refusal: ForeignClusterError, readonly until: number } | undefined
 
@@ -131,6 +132,7 @@ export class ClientRouting {
   /** The peer has served a request. `poll`: any member could serve it, so it does not make this peer the one for other requests. */
   served (id: PeerId, poll = false): void {
     this.groupResponded()
+    this.#served++
     // Hot path: nothing changes as long as the leader works.
     if (this.#leaderRecord?.id === id) {
       this.#leaderRecord.problem = undefined
@@ -248,11 +250,16 @@ export class ClientRouting {
   /** Remembers the error of a request to the peer, for {@link report}. */
   note (id: PeerId, error: Error): void {
     const record = this.#records.get(id.toString())
-    if (record !== undefined) record.problem = { message: error.message, reason: reasonOf(error), isLost: !meaningOf(error).isResponse }
+    if (record === undefined) return
+    const isLost = !meaningOf(error).isResponse
+    const servedBefore = isLost || record.claims ? undefined : this.#served
+    record.problem = { message: error.message, reason: reasonOf(error), isLost, servedBefore }
   }
 
   /** Describes the peers that failed last, for the error of a request that no peer could serve. That error names `stated`. */
   report (stated?: Error): string {
+    // A response such as "has not formed yet" is outdated once the group has served a request.
+    for (const record of this.#records.values()) if ((record.problem?.servedBefore ?? Infinity) < this.#served) record.problem = undefined
     const failed = [...this.#records.values()].filter(({ problem }) => problem !== undefined)
     const lines = failed.slice(0, MAX_REPORTED).map(({ key, problem: { message, reason } = { message: '', reason: '' } }) => {
       const isSame = (failed.length === 1 || message.length > LONG_MESSAGE) && stated !== undefined && reason === reasonOf(stated)

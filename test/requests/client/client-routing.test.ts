@@ -1,6 +1,8 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
+import { NoLeaderError } from '../../../src/errors.js'
+import { RequestLostError } from '../../../src/base/request-errors.js'
 import { ClientRouting } from '../../../src/requests/client/client-routing.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import type { PeerId } from '@libp2p/interface'
@@ -16,6 +18,16 @@ const setup = (): { clock: ManualClock, routing: ClientRouting } => {
 describe('ClientRouting', () => {
   it('has no peers at first', () => {
     expect(setup().routing.pick()).toBeUndefined()
+  })
+
+  it("reports a peer's response only until the group has served a request, and a lost request longer", () => {
+    const { routing } = setup()
+    for (const peer of [a, b]) routing.add(peer)
+    routing.note(a, new NoLeaderError('has not formed yet'))
+    routing.note(b, new RequestLostError('is out of reach', false))
+    expect(routing.report()).toMatch(/has not formed yet.*is out of reach/)
+    routing.served(c)
+    expect(routing.report()).toBe(`peer ${b.toString()}: is out of reach`)
   })
 
   it('prefers the leader, then peers that served a request, then all others', () => {
