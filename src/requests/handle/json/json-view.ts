@@ -1,4 +1,5 @@
 import { printAs, withSummary } from '../../../base/print-as.js'
+import { rethrowFor } from '../../../base/caller-stack.js'
 import { describe } from '../../../base/arguments.js'
 import { TaskLimit } from '../../../scheduling/task-limit.js'
 import { InvalidArgumentError } from '../../../errors.js'
@@ -58,7 +59,7 @@ export function jsonView<T, Input> (
     },
     rows: options => toRows(codec, kv.rows(checkScan(options))),
     watch: async options => new ParsedWatch(codec, await kv.watch(options)),
-    mirror: async options => await openMirror(options, mirroredJson(codec)),
+    mirror: async options => await openMirror(options, mirroredJson(codec)).catch(rethrowFor(options)),
     publish: async (topic, data, options) =>
       await whenReady(codec.encode(data, `The message for topic "${topic}"`), async ({ text }) => await kv.publish(topic, text, options)),
     subscribe: async (topic, options) => new ParsedSubscription(codec, await kv.subscribe(topic, options)),
