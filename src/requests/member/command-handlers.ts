@@ -337,7 +337,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     round: request.propose?.round,
     needsVersion: request.propose?.needsVersion,
     signal: undefined,
-    sender: peer,
+    sender: request.propose?.withoutOffer === true ? undefined : peer,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
     origin: by
   }

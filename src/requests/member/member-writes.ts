@@ -15,7 +15,7 @@ import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
 import { QUEUED_PART, requireField } from '../protocol/requests.js'
 import { ArrivalOrder } from './arrival-order.js'
 import { checkKnown } from './command-gate.js'
-import { needsLeadersAnswer } from './early-answers.js'
+import { needsLeadersAnswer, QUICK_MS } from './early-answers.js'
 import { callLeader, committedIndexOf } from './leader-calls.js'
 import { isBulk } from './leader-queue.js'
 import { ReserveAllowance } from './reserve-allowance.js'
@@ -67,6 +67,8 @@ export class MemberWrites {
   #sender: WriteSender | undefined
   /** Exists during a shortage of disk space, in the directory of a pool. */
   #allowance: ReserveAllowance | undefined
+  /** Time in which the leader has responded to the last forwarded write. */
+  #responseMs = Infinity
 
   constructor (private readonly init: MemberWritesInit) {}
 
@@ -104,6 +106,8 @@ export class MemberWrites {
       : undefined
     const idOfCopy = (): WriteId | undefined => copies === undefined ? options.once : copies.id
     const recent = openGroup()?.writes
+    const startedAt = node.clock.now()
+    const withoutOffer = this.#responseMs < QUICK_MS || undefined
     const called = callLeader<Proposed>(this.init, {
       what: 'a write',
       write: true,
@@ -114,14 +118,15 @@ export class MemberWrites {
         const once = id === undefined || write.refused.length === 0 ? id : { ...id, leftOut: bothRefused(id.leftOut, write.refused) }
         const { absorbed: absorbedRevision, claims, needsVersion } = options
         const round = once && (copies?.round ?? options.round)
-        return { propose: { command: write.bytes, kv, once, round, absorbedRevision, needsVersion, ...claimsField(claims) } }
+        return { propose: { command: write.bytes, kv, once, round, absorbedRevision, needsVersion, withoutOffer, ...claimsField(claims) } }
       },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
         recent?.noteCommitted(done.index)
+        this.#responseMs = node.clock.now() - startedAt
         return write.settle(explainRefused(done, write, { namespace, peer }))
       },
-      race: response => this.#answerEarly(response, write, kv, idOfCopy(), options)
+      race: withoutOffer === true ? undefined : response => this.#answerEarly(response, write, kv, idOfCopy(), options)
     }, options, elsewhere)
     return copies?.outcome(called, ({ index }) => index) ?? called
   }

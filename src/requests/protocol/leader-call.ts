@@ -45,8 +45,8 @@ export interface RequestOptions {
    * newer.
    */
   readonly origin?: string
-  /** The peer that sent the request here: the caller itself, or a member that has forwarded it. */
-  readonly sender?: string
+  /** The peer that sent the request here: the caller itself, or a member that has forwarded it. Undefined if it needs no offer. */
+  readonly sender?: string | undefined
   /** Peer that a lease counts for, if the command grants one. Undefined for members, which may have any number. */
   readonly leaseOwner?: string
 }

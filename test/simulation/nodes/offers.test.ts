@@ -51,6 +51,23 @@ describe('a write that a voter forwards', () => {
     })
   })
 
+  it('gets no offer after a quick response, and gets one again after a slow response', async () => {
+    await inMacrotask(() => {
+      const triangle = distant({ network: { meanMs: 0.1, loss: 0, duplicate: 0, reorder: 0, quiet: 0 } })
+      const { world, cluster, cutOff: writer } = triangle
+      const moveApart = (ms: number): void => { for (const a of world.nodes) for (const b of world.nodes) world.mesh.slowWay(a, b, ms) }
+      const settle = (): void => { triangle.await('the response has arrived', async () => { await world.sleep(10 * ONE_WAY_MS) }) }
+      const write = (value: string): number => applyOn(triangle, writer, async () => await cluster.set('k', value))
+      moveApart(0)
+      write('near')
+      settle()
+      moveApart(ONE_WAY_MS)
+      expect(write('first')).toBeGreaterThan(4 * ONE_WAY_MS)
+      settle()
+      expect(write('second')).toBeLessThan(3 * ONE_WAY_MS)
+    })
+  })
+
   it('does not delay the confirmation that renews a lease', async () => {
     await inMacrotask(() => {
       const triangle = distant()

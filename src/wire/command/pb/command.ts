@@ -1557,6 +1557,7 @@ export interface Propose {
   once?: WriteId
   needsVersion?: number
   round?: number
+  withoutOffer?: boolean
 }
 
 export namespace Propose {
@@ -1587,6 +1588,10 @@ export namespace Propose {
 
     if (obj.round != null) {
       w.varint(56, obj.round >>> 0)
+    }
+
+    if (obj.withoutOffer != null) {
+      w.varint(64, obj.withoutOffer ? 1 : 0)
     }
   }
 
@@ -1624,6 +1629,10 @@ export namespace Propose {
         }
         case 7: {
           obj.round = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 8: {
+          obj.withoutOffer = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
       }
