@@ -113,7 +113,9 @@ export class DiskWorld extends PoolWorld {
     return this.whenStatus('tenants are repaired while a disk is faulty', ({ lackingCount, moveCount, alarms, planner }) => {
       this.#restartAvoided(alarms)
       const { fit } = this
-      const planning = this.faults.get(this.nodeOf(planner ?? '') as SimNode)
+      const plannerNode = this.nodeOf(planner ?? '') as SimNode
+      // A planner that hosts nothing needs no disk.
+      const planning = this.#isUnused(plannerNode) ? undefined : this.faults.get(plannerNode)
       return lackingCount + moveCount === 0 && planner !== undefined && planning !== 'failed' && planning !== 'stalled' &&
         names.map(name => this.votersOf(name)).every(voters => voters.length === 3 && voters.every(node => fit.includes(node))) &&
         [...this.faults.keys()].every(node => this.#isUnused(node) || alarms.some(alarm => alarm.includes(`node ${node.name} `)))
