@@ -25,7 +25,7 @@ let current: Change | undefined
 // One instance serves all runs, so that it compiles each source once. Each run has a new thread, which loads the modules again.
 const started = createVitest('test', {
   config: false, root, watch: false, cache: false, reporters: [{}], silent: true, bail: 1,
-  // That cache knows a module by its text on disk, so it would mix up the sources with and without a bug.
+  // The cache identifies a module by its text on disk, so it would mix up the sources with and without a bug.
   fsModuleCache: false,
   include: ['test/**/*.test.ts'], setupFiles: 'test/support/property-seed.ts', pool: 'threads', maxWorkers: 1, testTimeout: 30_000
 }, {
