@@ -64,7 +64,7 @@ const app = {
         return await read(async (path, query) => await request(path, { query: { ns, ...query }, signal }), before)
       }
     })
-    own.feeds.push(feed)
+    own.feeds = [...own.feeds.filter(({ isStopped }) => !isStopped), feed]
     return feed
   }
 }
@@ -125,7 +125,7 @@ function openPage () {
   closeEditor()
   byId('confirm').close()
   render(byId('confirm-place'), id !== 'pool' && `In ${page.ns}`)
-  page.draw = pages[id].open({ __proto__: app, send: senderOf(page) })
+  page.draw = pages[id].open({ __proto__: app, ns: page.ns, send: senderOf(page) })
   document.title = `${pages[id].title} · raftmesh`
   // No field may keep its text for another page or namespace.
   byId('main').replaceChildren()
@@ -197,7 +197,14 @@ function drawNavigation () {
 }
 
 byId('namespace').onchange = ({ target }) => { location.hash = addressOf({ page: page.id, ns: target.value }) }
-byId('changes').firstElementChild.onchange = draw
+byId('changes').firstElementChild.onchange = async ({ target }) => {
+  if (hasDraft()) {
+    // Any redraw during the question would drop the draft otherwise.
+    target.checked = true
+    target.checked = !await mayDropDraft()
+  }
+  draw()
+}
 byId('login').onsubmit = act(async () => {
   await request('session', { method: 'POST', body: { secret: byId('secret').value } }).catch(error => {
     throw error instanceof LoginNeeded ? new Error('The secret is wrong') : error

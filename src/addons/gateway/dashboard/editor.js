@@ -5,8 +5,8 @@ import { count } from './format.js'
 import { formOf, fromBox, indented, toBox } from './value-text.js'
 
 /**
- * The row that the editor began with, its namespace, and the `form` of its text. A row with another `box` gets new fields. `latest` is the
- * key's revision in the group, or 0 if it is deleted.
+ * The row that the editor began with, and the `form` of its text. A row with another `box` gets new fields. `latest` is the key's revision
+ * in the group, or 0 if it is deleted.
  */
 let open
 /** Counts the user's choices, so that a late response does not replace a newer one. */
@@ -15,7 +15,7 @@ let boxes = 0
 
 export const openKey = () => open?.key
 
-function show (ns, row, box = ++boxes) { open = { ...row, ns, box, form: row.value === undefined ? undefined : formOf(row.value) } }
+function show (row, box = ++boxes) { open = { ...row, box, form: row.value === undefined ? undefined : formOf(row.value) } }
 
 export function closeEditor () {
   choices++
@@ -35,16 +35,16 @@ function enter (app) {
   field.focus()
 }
 
-export async function editNewKey (app, ns) {
+export async function editNewKey (app) {
   if (!await mayDropDraft()) return
   choices++
-  show(ns, { value: '' })
+  show({ value: '' })
   enter(app)
 }
 
-const read = async (ns, key) => await request(`kv/${inPath(key)}`, { query: { ns } })
+const read = async ({ ns }, key) => await request(`kv/${inPath(key)}`, { query: { ns } })
 
-export async function editKey (app, ns, key) {
+export async function editKey (app, key) {
   if (key !== openKey()) {
     if (!await mayDropDraft()) return
     // Otherwise the buttons of the key before would seem to belong to this one.
@@ -52,9 +52,9 @@ export async function editKey (app, ns, key) {
     app.draw()
   }
   const choice = ++choices
-  const row = await read(ns, key).finally(() => { if (choice === choices && open?.isLoading) open = undefined })
+  const row = await read(app, key).finally(() => { if (choice === choices && open?.isLoading) open = undefined })
   if (choice !== choices) return
-  show(ns, row)
+  show(row)
   enter(app)
 }
 
@@ -68,17 +68,17 @@ export async function followKey (app, get, listed) {
   row.latest = now?.modRevision ?? 0
   if (app.mayChange || row.latest <= row.modRevision) return
   const newer = await lookUp(true)
-  if (open === row && !app.mayChange && newer !== undefined) show(row.ns, newer, row.box)
+  if (open === row && !app.mayChange && newer !== undefined) show(newer, row.box)
 }
 
-async function put (app, { ns, modRevision }, key, body) {
+async function put (app, { modRevision }, key, body) {
   const send = async (headers, query) => await app.send(`kv/${inPath(key)}`, { method: 'PUT', query, body, headers })
   if (modRevision === undefined) return await send({ 'If-None-Match': '*' })
   const seen = { 'If-Match': `"${modRevision}"` }
   return await send(seen, { keepTtl: true }).catch(async error => {
     if (error.kind !== 'MembershipError') throw error
     // A group with older members cannot keep an expiry, but a permanent key has none.
-    const { rows: [row] } = await request('kv', { query: { ns, prefix: key, limit: 1, ttls: true } })
+    const { rows: [row] } = await request('kv', { query: { ns: app.ns, prefix: key, limit: 1, ttls: true } })
     if (row?.ttl !== undefined || row?.lease > 0) throw error
     return await send(seen)
   })
@@ -89,11 +89,11 @@ async function save (app, row, fields) {
   const key = row.key ?? fields.key.value
   const { revision } = await put(app, row, key, new TextEncoder().encode(fromBox(fields.value.value, row.form)))
   say(`Saved ${key}`)
-  const saved = await read(row.ns, key)
+  const saved = await read(app, key)
   if (choice !== choices) return
   // The fields stay, with what the user has typed since, unless somebody else has written the key again.
   if (saved.modRevision === revision) open = { ...row, ...saved, latest: revision }
-  else show(row.ns, saved)
+  else show(saved)
   await app.refresh()
 }
 

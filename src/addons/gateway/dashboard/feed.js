@@ -18,11 +18,11 @@ export class Feed {
   value
   /** The error of the last read, if it failed. */
   error
+  isStopped = false
   /** When `value` arrived. Before that, when the feed began. */
   #at = Date.now()
   #reading
   #timer
-  #isStopped = false
   #init
 
   /**
@@ -43,7 +43,7 @@ export class Feed {
 
   /** Reads now, in the place of a read that is under way. It never rejects. */
   async refresh () {
-    if (this.#isStopped) return
+    if (this.isStopped) return
     this.#cancel()
     const { signal } = this.#reading = new AbortController()
     const { read, everyMs, onChange } = this.#init
@@ -61,7 +61,7 @@ export class Feed {
   }
 
   stop () {
-    this.#isStopped = true
+    this.isStopped = true
     this.#cancel()
   }
 

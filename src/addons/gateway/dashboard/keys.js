@@ -31,7 +31,7 @@ function drawKey (app, row) {
   const isOpen = openKey() === name
   return el('li', { 'data-key': name }, el('button', {
     type: 'button', class: `${Date.now() - row.changedAt < CHANGED_MS ? 'fresh' : ''} ${isOpen ? 'selected' : ''}`,
-    disabled: row.key === undefined, 'aria-current': isOpen ? 'true' : undefined, onclick: act(async () => { await editKey(app, app.ns, name) })
+    disabled: row.key === undefined, 'aria-current': isOpen ? 'true' : undefined, onclick: act(async () => { await editKey(app, name) })
   }, el('span', { class: 'key' }, name), el('span', { class: 'note' }, `r${row.modRevision}`)))
 }
 
@@ -69,7 +69,7 @@ export function keys (app) {
         el('form', { class: 'search', onsubmit: event => { event.preventDefault() } },
           el('label', null, el('span', { class: 'sr' }, 'Only keys that begin with'),
             el('input', { type: 'search', placeholder: 'Begins with…', autocomplete: 'off', value: prefix, oninput: filter })),
-          app.mayChange && el('button', { type: 'button', onclick: act(async () => { await editNewKey(app, app.ns) }) }, 'New key')),
+          app.mayChange && el('button', { type: 'button', onclick: act(async () => { await editNewKey(app) }) }, 'New key')),
         feed.draw(({ rows, hasMore }) => [
           rows.length > 0 && el('ul', { class: 'keys' }, rows.map(row => drawKey(app, row))),
           hasMore && el('button', { type: 'button', class: 'more', onclick: showMore }, 'More')
