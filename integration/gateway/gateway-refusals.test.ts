@@ -29,6 +29,8 @@ beforeAll(async () => {
   const web = stack.use(gateway(node, OPTIONS))
   urls.http = stack.use(await serveHttp(node, OPTIONS)).url
   urls.https = stack.use(await serveHttp(node, { ...OPTIONS, tls: { cert, key } })).url
+  urls.starting = stack.use(await serveHttp(node, { ...OPTIONS, namespaces: ['/raft/later'] })).url
+  urls.strict = stack.use(await serveHttp(node, { ...OPTIONS, admin: false, limits: { failedLogins: 1 } })).url
   urls.metrics = stack.use(await serveHttp(node, { metricsOnly: true })).url
   for (const [name, mount] of Object.entries(mounts)) urls[name] = stack.use(await listen(mount(web, ''))).url
 })
@@ -70,6 +72,16 @@ describe.each(['http', 'https', 'listener', 'fetch'])('a client that sends its w
 
 it('a client that does not wait for "100 Continue" gets only the refusal', async () => {
   expect(await statusesOf('http', head('/v1/kv/k', SIZED, 'Expect: 100-continue'), BODY)).toEqual([401])
+})
+
+it('a client with a large body learns of a missing right, of a start and of too many wrong secrets', async () => {
+  const send = async (server: string, login: string, path = '/v1/kv/k'): Promise<number[]> => {
+    return await statusesOf(server, head(path, login, SIZED, 'Connection: close'), BODY)
+  }
+  expect(await send('strict', LOGIN, '/v1/members/a')).toEqual([403])
+  expect(await send('starting', LOGIN)).toEqual([503])
+  // The first wrong secret of each minute gets 401.
+  await expect.poll(async () => await send('strict', `${LOGIN}!`), { timeout: 30_000 }).toEqual([429])
 })
 
 it('the port for metrics refuses a large body readably', async () => {
