@@ -250,9 +250,10 @@ function scheduleOf (parsed: Parsed): Schedule {
 
 function timeOf (text: string, parsed: Parsed): Date {
   const time = parseTime(text)
-  if (time === undefined) throw new UsageError(`--at must be ${FORMS.time}, got "${text}"`, 'cron add')
+  if (time === undefined) throw new UsageError(`--at must be ${FORMS.time}, got "${text}"`, parsed.command)
+  // The default of `missed` does not count, or a wrong year would run an `at-least-once` job at once.
   if (time.getTime() < Date.now() && (parsed.text('missed') ?? 'skip') === 'skip') {
-    throw new UsageError(`${text} has passed: add --missed once to run the job anyway`, 'cron add')
+    throw new UsageError(`${text} has passed: add --missed once to run the job anyway`, parsed.command)
   }
   return time
 }

@@ -28,7 +28,9 @@ async function add (...options: string[]): Promise<number> {
 
 it('cron add --at needs a future time with a time zone', async () => {
   for (const time of ['5', 'tomorrow', '2030-01-01', '2030-01-01T09:30:00', '2030-13-01T00:00:00Z']) await expect(add('--at', time, '--delivery', 'at-most-once'), time).rejects.toThrow(UsageError)
-  await expect(add('--at', '2020-01-01T00:00:00Z', '--delivery', 'at-most-once')).rejects.toThrow(/has passed/)
+  for (const delivery of ['at-most-once', 'at-least-once']) {
+    await expect(add('--at', '2020-01-01T00:00:00Z', '--delivery', delivery)).rejects.toThrow(/has passed/)
+  }
   await expect(add('--at', '2999-01-01T00:00:00Z', '--delivery', 'at-most-once', '--time-zone', 'Europe/Berlin')).rejects.toThrow(InvalidArgumentError)
   expect(said).toEqual([])
   expect(await add('--at', '2999-01-01T09:30:00+02:00', '--delivery', 'at-most-once')).toBe(0)
