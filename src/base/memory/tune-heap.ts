@@ -19,6 +19,8 @@ const BUFFERS = '--external-memory-accounted-in-global-limit'
 const SMALL_MEMORY = 2 ** 30
 /** V8 reads this flag only when it creates the heap. */
 const YOUNG_GENERATION = '--max-semi-space-size=8'
+/** For a process with one core. V8's four helper threads would take that core from the event loop while they mark the heap. */
+const ONE_HELPER = '--v8-pool-size=1'
 
 /** Applies the settings that a running process can change, except those that the user has chosen. */
 export function tuneHeap (runtime: Runtime = process, setFlag = setFlagsFromString): void {
@@ -36,9 +38,10 @@ export function tuneHeap (runtime: Runtime = process, setFlag = setFlagsFromStri
 export function heapStartSettings (runtime: Runtime = process): { flags: string[], env: NodeJS.ProcessEnv } {
   const known = knownFlags(runtime)
   const chosen = flagsOfUser(runtime).filter(flag => known.map(nameOf).includes(nameOf(flag)))
+  const helpers = known.length > 0 && os.availableParallelism() === 1 ? [ONE_HELPER] : []
   return {
     // The last flag of a name counts.
-    flags: [...known.filter(flag => flag === YOUNG_GENERATION), ...chosen],
+    flags: [...known.filter(flag => flag === YOUNG_GENERATION), ...helpers, ...chosen],
     env: { MALLOC_ARENA_MAX: runtime.env.MALLOC_ARENA_MAX ?? '1' }
   }
 }

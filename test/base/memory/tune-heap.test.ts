@@ -8,7 +8,10 @@ const YOUNG = '--max-semi-space-size=8'
 const GROWTH = '--heap-growing-percent=130'
 const BUFFERS = '--external-memory-accounted-in-global-limit'
 
-beforeEach(() => { vi.spyOn(os, 'totalmem').mockReturnValue(16_384 * MIB) })
+beforeEach(() => {
+  vi.spyOn(os, 'totalmem').mockReturnValue(16_384 * MIB)
+  vi.spyOn(os, 'availableParallelism').mockReturnValue(2)
+})
 afterEach(() => { vi.restoreAllMocks() })
 
 function settingsOf (parts: Partial<Runtime>): ReturnType<typeof heapStartSettings> & { later: string[] } {
@@ -41,7 +44,13 @@ describe('the memory settings', () => {
     expect(settingsOf({ constrainedMemory: () => 384 * MIB, execArgv: [BUFFERS] }).flags).toEqual([YOUNG, BUFFERS])
   })
 
+  it('give V8 one helper thread on one core', () => {
+    vi.mocked(os.availableParallelism).mockReturnValue(1)
+    expect(settingsOf({})).toMatchObject({ flags: [YOUNG, '--v8-pool-size=1'], later: [GROWTH, BUFFERS] })
+  })
+
   it.each(['bun', 'deno', 'electron'])('have no flags on %s', name => {
+    vi.mocked(os.availableParallelism).mockReturnValue(1)
     const versions = { node: '26.3.0', [name]: '2.0.0' }
     expect(settingsOf({ versions, env: { NODE_OPTIONS: YOUNG } })).toMatchObject({ flags: [], later: [] })
   })
