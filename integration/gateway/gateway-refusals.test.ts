@@ -84,6 +84,13 @@ it('a client with a large body learns of a missing right, of a start and of too 
   await expect.poll(async () => await send('strict', `${LOGIN}!`), { timeout: 30_000 }).toEqual([429])
 })
 
+it.each([
+  ['InvalidArgumentError', '?ttl=0', {}], ['ConflictError', '', { 'if-match': '"999"' }], ['UnknownNamespaceError', '?ns=/raft/none', {}]
+])('a write that fails with %s is known not to have happened', async (name, query, headers) => {
+  const init = { method: 'PUT', headers: { authorization: `Bearer ${SECRET}`, ...headers }, body: 'v' }
+  expect(await (await fetch(`${urls.http}/v1/kv/k${query}`, init)).json()).toMatchObject({ error: { name, outcome: 'refused' } })
+})
+
 it('the port for metrics refuses a large body readably', async () => {
   expect(await statusesOf('metrics', head('/metrics', SIZED), BODY)).toEqual([405])
 })

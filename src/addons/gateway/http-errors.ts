@@ -8,7 +8,7 @@ import { json } from './reply.js'
 import { hideSecrets } from '../../secrets.js'
 import type { Reply } from './reply.js'
 
-/** An error with the HTTP status and headers of its response. */
+/** A refusal by the gateway itself, with the HTTP status and headers of its response. The request has had no effect. */
 export class HttpError extends Error {
   constructor (
     readonly status: number, name: string, message: string, readonly headers: Readonly<Record<string, string>> = {},
@@ -61,11 +61,8 @@ export function describeTemporary (error: unknown): { name: string, message: str
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
 export function errorResponse (error: unknown, report: (error: unknown) => void): Reply {
-  if (error instanceof HttpError) {
-    const outcome = error.name === BusyError.name ? 'refused' : undefined
-    return respond(error.status, error.name, error.message, outcome, error.headers, error.code)
-  }
-  if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error))
+  if (error instanceof HttpError) return respond(error.status, error.name, error.message, 'refused', error.headers, error.code)
+  if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error), 'refused')
   const status = statusOf(error)
   if (status === undefined && !(error instanceof RaftMeshError)) {
     report(error)
