@@ -216,6 +216,26 @@ describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
     await button('1 dead letter').waitFor()
   })
 
+  it('follows the limits of dead letters after a save, and names them before it deletes any', async () => {
+    const queue = cluster.queue('orders')
+    const form = page.locator('[data-key="keep-dead"]')
+    const saveLimits = async (text: string): Promise<void> => {
+      await rest()
+      await form.getByRole('button', { name: 'Save' }).click()
+      await page.getByRole('dialog').getByText(`It will keep dead letters, ${text}.`).waitFor()
+      await button('Change').click()
+      await form.getByText(`Keeps dead letters, ${text}`).waitFor()
+      await rest()
+    }
+    await form.locator('summary').click()
+    await form.getByLabel('At most').fill('20')
+    await saveLimits('at most 20')
+    await queue.configure({ keepDead: { count: 500 } })
+    await form.getByText('at most 500').waitFor()
+    await form.getByLabel('For').fill('2h')
+    await saveLimits('at most 500, for 2h')
+  })
+
   it('takes no double click for the answer to a question', async () => {
     await rest()
     await button('Delete queue').click()

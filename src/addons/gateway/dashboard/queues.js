@@ -55,18 +55,24 @@ function drawQueue (app, queue, list, show) {
 /** Shows the setting `keep` or `keepDead`, and a form that replaces it. */
 function drawKeep (app, name, { path, items, lost, without, hint }, keep) {
   const age = keep?.age === undefined ? undefined : exactDuration(keep.age)
-  const limits = [keep?.count && `at most ${count(keep.count)}`, age && `for ${age}`].filter(Boolean)
-  const text = keep === undefined ? `Keeps ${without} ${items}` : `Keeps ${items}, ${limits.join(', ')}`
+  const describe = limits => {
+    const parts = [limits.count && `at most ${count(limits.count)}`, limits.age && `for ${limits.age}`].filter(Boolean)
+    return parts.length === 0 ? `${without} ${items}` : `${items}, ${parts.join(', ')}`
+  }
+  const text = `Keeps ${describe({ count: keep?.count, age })}`
   if (!app.mayChange) return el('p', { class: 'note keep', 'data-key': path }, text)
-  const save = change(async ({ target: { elements } }) => {
+  const save = change(async ({ target: form }) => {
+    const { elements } = form
     const body = { count: elements.count.value === '' ? undefined : Number(elements.count.value), age: elements.age.value.trim() || undefined }
     const isNone = (body.count ?? body.age) === undefined
     const mayDelete = without === 'all' ? !isNone : keep !== undefined
-    const warning = `${isNone ? `All its ${items}` : `The ${items} beyond these limits`} are deleted with their ${lost}.`
+    const warning = `It will keep ${describe(body)}. ${isNone ? `All its ${items}` : 'The others'} are deleted with their ${lost}.`
     if (mayDelete && !await confirmed(`Change what ${name} keeps?`, warning, 'Change')) return
     await app.send(`queues/${inPath(name)}/${path}`, isNone ? { method: 'DELETE' } : { method: 'POST', body })
-    say(`${name} keeps ${isNone ? `${without} ` : ''}${items}`)
+    say(`${name} keeps ${describe(body)}`)
     await app.refresh()
+    // A field in which the user has typed would not follow later changes, and the next save would undo those.
+    form.reset()
   })
   return el('details', { class: 'keep', 'data-key': path }, el('summary', { class: 'note' }, text),
     el('form', { onsubmit: save },
