@@ -30,6 +30,7 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
     `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
     shell`Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
     '--listen. Other nodes can then join',
+    'Access tokens, roles and the allow-list are those of the backup. Revoke again what you have revoked since',
     ...header.poolSettings === undefined ? [] : ['A pool does not use this group. To restore into a pool, run "raftmesh pool restore"']
   ])
   return 0
