@@ -11,8 +11,10 @@ import { drawTimeline } from './timeline.js'
 export const hasNoLeader = ({ leader, unready }) => leader === undefined && unready !== undefined
 
 /** Explains why the node does not show a namespace, or any at all. */
-export const absenceOf = ns => `This node serves no namespace${ns === undefined ? '' : ` ${ns}`}. It may still be starting. ` +
-  'But namespaces with a key appear only if the program names them in the option "namespaces"'
+export const absenceOf = ns => `This node serves no namespace${ns === undefined ? '' : ` ${ns}`} that you may see. It may still be starting. ` +
+  'A token needs a role in the namespace, and namespaces with a key appear only if the program names them in the option "namespaces"'
+
+const spareText = ({ faultTolerance }) => faultTolerance < 0 ? 'no majority' : String(faultTolerance ?? '?')
 
 /** Draws a form that opens a namespace which is not in the list. */
 export const drawOpener = (page, label, placeholder) => el('form', {
@@ -81,7 +83,7 @@ function drawFigures (group, samples, peers) {
       el('p', { class: 'note' }, `term ${count(group.term)}`)),
     el('div', { class: `figure ${spare === undefined || spare < 1 ? 'warn' : ''}` },
       el('h3', null, 'Voters that may fail'),
-      el('p', { class: 'value' }, spare === undefined ? '?' : String(spare)),
+      el('p', { class: 'value' }, spareText(group)),
       el('p', { class: 'note' }, silent > 0 ? `${plural(silent, 'member')} not answering` : answering)))
 }
 
@@ -95,7 +97,7 @@ function drawNamespaces ({ mesh: { namespaces, more }, ns, peers }) {
         el('td', null, el('span', { class: `pill ${problem?.level ?? 'good'}` }, problem === undefined ? 'healthy' : problem.level === 'bad' ? 'broken' : 'at risk')),
         el('td', null, drawPeer(group.leader, peers)),
         el('td', null, String(group.members.length)),
-        el('td', null, group.faultTolerance === undefined ? '?' : String(group.faultTolerance)))
+        el('td', null, spareText(group)))
     }), { stacked: true }),
     more > 0 && drawOpener('overview', `${plural(more, 'more namespace')} not shown. Open one by its name`, '/raft/…'))
 }
