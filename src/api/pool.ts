@@ -231,6 +231,7 @@ export interface Pool extends AsyncDisposable, PoolRestoreOperations {
   list: (options?: PoolListOptions) => Promise<PoolPlacement[]>
   /**
    * Deletes a namespace with all its data. Resolves with false if there is none of this name. The name can be used again afterwards.
+   * Wait for the longest `ttl` of its locks before that: a holder may not notice the deletion sooner, and the tokens begin again.
    *
    * @throws UnavailableError if its group does not respond. The deletion then goes on as soon as it does
    */

@@ -31,7 +31,8 @@ function drawContender (contender, position) {
 
 function drawEndButton (app, { name, holder }) {
   const warning = `The next waiter gets the lock at once. This does not stop ${nameOf(holder)}: it may go on working beside the next holder, ` +
-    'unless its writes check the token. If you can, stop that process instead. If it has taken the lock for an HTTP caller, stop the caller.'
+    'unless its writes check the token. If you can, stop that process instead. ' +
+    'If it has taken the lock for an HTTP caller, stop the caller.'
   return el('button', {
     type: 'button', class: 'small danger',
     onclick: change(async () => {
