@@ -344,7 +344,7 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
   it('shows that the majority is lost when the second node is killed', async () => {
     await others.find(({ running }) => running)?.kill('SIGKILL')
     await page.getByText('The majority of the voters is lost').waitFor()
-    await page.locator('.figure', { hasText: 'Voters that may fail' }).getByText('-1', { exact: true }).waitFor()
+    await page.locator('.figure', { hasText: 'Voters that may fail' }).getByText('no majority').waitFor()
   })
 
   it.each([['Keys', 'keys'], ['Queues', 'queues'], ['Locks', 'locks'], ['Cron', 'cron jobs']])('says on %s that it cannot read them', async (name, things) => {
