@@ -96,6 +96,14 @@ describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
     await page.unroute(/keepTtl/)
   })
 
+  it('says that a change may have happened if a node does not know the login', async () => {
+    const json = { error: { name: 'NotAuthorizedError', message: 'The session has ended' } }
+    await page.route(/keepTtl/, async route => { await route.fulfill({ status: 401, json }) }, { times: 1 })
+    await button('Save').dispatchEvent('click')
+    await page.getByText('Log in first. The change may have happened').waitFor()
+    await rest()
+  })
+
   it('follows a key while changes are off, and saves the value that it then shows', async () => {
     await cluster.set('followed', 'old')
     await changes(false)

@@ -2,9 +2,9 @@
 
 /** The session has ended, or there is none yet. */
 export class LoginNeeded extends Error {
-  /** `reason` is the gateway's message. */
-  constructor (reason = '') {
-    super('Log in first')
+  /** `reason` is the gateway's message. `doubt` ends the message of a change. */
+  constructor (reason = '', doubt = '') {
+    super(`Log in first${doubt}`)
     /** Says how to give the gateway a secret, if it has none. */
     this.advice = reason.startsWith('The gateway has no secret') ? reason : undefined
   }
@@ -46,7 +46,8 @@ export async function request (path, { method = 'GET', query = {}, body, headers
   const result = /json/.test(response.headers.get('content-type')) ? await response.json().catch(unanswered) : undefined
   if (response.ok && result !== undefined) return result
   const { name, message } = result?.error ?? {}
-  if (response.status === 401) throw new LoginNeeded(message)
+  // The browser may have sent a change again, and reached a node that does not know the login.
+  if (response.status === 401) throw new LoginNeeded(message, doubt)
   if (message === undefined) throw new Error(`A proxy has answered in the place of the node, with status ${response.status}${doubt}`)
   throw Object.assign(new (FAILURES[name] ?? Error)(message), { kind: name })
 }
