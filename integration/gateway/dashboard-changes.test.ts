@@ -157,6 +157,13 @@ describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
     expect(await cluster.get(key)).toEqual(new TextEncoder().encode(value + added))
   })
 
+  it('takes a value that it only shows for no draft, whatever its line ends are', async () => {
+    await changes(false)
+    await open('crlf')
+    await changes(true)
+    expect([await page.getByRole('dialog').isVisible(), await box.isEditable()]).toEqual([false, true])
+  })
+
   it('creates a key only while changes are on, and can then save it', async () => {
     await button('New key').click()
     await changes(false)

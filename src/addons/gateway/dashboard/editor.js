@@ -22,7 +22,8 @@ export function closeEditor () {
   open = undefined
 }
 
-export const hasDraft = () => [...document.querySelectorAll('.editor :is(input, textarea)')].some(field => field.value !== field.defaultValue)
+/** A box that only shows a value has no draft, although it changes the line ends of its text. */
+export const hasDraft = () => [...document.querySelectorAll('.editor :read-write')].some(field => field.value !== field.defaultValue)
 
 export const mayDropDraft = async () => !hasDraft() || await confirmed('Discard your draft?', 'You have not saved it.', 'Discard')
 
