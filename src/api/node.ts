@@ -388,7 +388,7 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
   leaveAll: (options?: LeaveOptions) => Promise<void>
   /**
    * Erases everything that this node has of a namespace: its copy, data that was set aside, and the marker of a deletion. Closes the
-   * namespace first if it is joined. Resolves when the data is erased.
+   * namespace first if it is joined. Resolves when the data is erased. After a deletion, it first waits until the leases have run out.
    *
    * The group is not asked. If this node is still a member, that is like the loss of its disk, so call `leave` first. To delete the
    * namespace on all members, call `destroy`.

@@ -230,8 +230,8 @@ export interface Pool extends AsyncDisposable, PoolRestoreOperations {
   /** Lists namespaces in the order of their names. */
   list: (options?: PoolListOptions) => Promise<PoolPlacement[]>
   /**
-   * Deletes a namespace with all its data. Resolves with false if there is none of this name. The name can be used again afterwards.
-   * Wait for the longest `ttl` of its locks before that: a holder may not notice the deletion sooner, and the tokens begin again.
+   * Deletes a namespace with all its data. Resolves with false if there is none of this name. If it has leases, such as those of
+   * locks, `open` and `restore` of the name wait for their longest `ttl`. `open` throws UnavailableError if that is more than two minutes.
    *
    * @throws UnavailableError if its group does not respond. The deletion then goes on as soon as it does
    */

@@ -12,6 +12,7 @@ import { RequestLostError, SocketStream } from '../wire/index.js'
 import { requestConnection } from '../requests/client/request-connection.js'
 import { commandLogger } from './logger.js'
 import { oneNodeClient } from './one-node-client.js'
+import { copyClient } from './passed-client.js'
 import { NotRunningError } from './reached-node.js'
 import { nodeRequest } from '../requests/protocol/requests.js'
 import type { Client } from '../api/api.js'
@@ -65,6 +66,8 @@ export class LocalNode implements ReachedNode, CommandPort {
   async client (namespace: string, init: ClientInit): Promise<Client> {
     const { namespaces } = this
     if (!namespaces.includes(namespace)) throw new UnknownNamespaceError(notHosted(`The node on ${this.dataDir}`, namespace, namespaces))
+    const pool = namespace.slice(0, namespace.lastIndexOf('/'))
+    if (this.mayBeIn(pool)) return copyClient(this.asOperator, pool, namespace.slice(pool.length + 1), init)
     return oneNodeClient(this.asOperator, namespace, init)
   }
 

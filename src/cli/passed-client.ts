@@ -1,9 +1,9 @@
-import { RaftMeshError } from '../errors.js'
+import { EncryptionKeyError, ForeignClusterError, RaftMeshError, UnknownNamespaceError } from '../errors.js'
 import { peerTimeout } from '../requests/protocol/requests.js'
 import { oneNodeClient } from './one-node-client.js'
 import type { Client } from '../api/api.js'
 import type { CommandPort } from '../requests/protocol/requests.js'
-import type { ClientInit, ReachedNode } from './reached-node.js'
+import type { ClientInit, OneNode, ReachedNode } from './reached-node.js'
 
 /**
  * Returns a client whose requests the node passes on with its own rights: to a name of its pool, or for the empty name, to the directory.
@@ -14,11 +14,7 @@ import type { ClientInit, ReachedNode } from './reached-node.js'
 export async function passedClient (node: ReachedNode, pool: string, name: string, init: ClientInit): Promise<Client | undefined> {
   const direct = node.asOperator
   if (direct === undefined) return undefined
-  const port: CommandPort = {
-    request: async (peer, body, options) => {
-      return await direct.port.request(peer, body.namespace === '' ? body : { ...body, namespace: pool, passTo: name }, options)
-    }
-  }
+  const port = passingPort(direct.port, pool, name)
   const namespace = name === '' ? pool : `${pool}/${name}`
   const { encryptionKey: keys, timeoutMs, signal } = init
   const [empty, limits] = [{ namespace, forwarded: false, timeoutMs: peerTimeout(timeoutMs) }, { keys, timeoutMs, signal }]
@@ -31,4 +27,23 @@ export async function passedClient (node: ReachedNode, pool: string, name: strin
   // A client would search for an unknown name until its timeout.
   if (name !== '') await port.request(node.peerId, { ...empty, exchangePeers: {} }, limits)
   return oneNodeClient({ ...direct, port }, namespace, init)
+}
+
+/** Returns a client for a name of which the node has a copy. The node passes its requests on once that copy has moved or is deleted. */
+export function copyClient (direct: OneNode, pool: string, name: string, init: ClientInit): Client {
+  const passing = passingPort(direct.port, pool, name)
+  const request: CommandPort['request'] = async (...call) => await direct.port.request(...call).catch(async (refusal: unknown) => {
+    if (!(refusal instanceof UnknownNamespaceError || refusal instanceof ForeignClusterError)) throw refusal
+    // A name with a key of its own cannot be passed.
+    return await passing.request(...call).catch((error: unknown) => { throw error instanceof EncryptionKeyError ? refusal : error })
+  })
+  return oneNodeClient({ ...direct, port: { request } }, `${pool}/${name}`, init)
+}
+
+function passingPort (port: CommandPort, pool: string, name: string): CommandPort {
+  return {
+    request: async (peer, body, options) => {
+      return await port.request(peer, body.namespace === '' ? body : { ...body, namespace: pool, passTo: name }, options)
+    }
+  }
 }

@@ -10,7 +10,9 @@ import { bounded, LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { Access } from '../access/access.js'
 import { editAsLeader } from './leader/leader-edits.js'
 import { Merger } from '../recovery/merge/merger.js'
-import { checkNotDeleted, isOfPool, noteOutdatedChoice, storageOfChosenGroup } from './membership/chosen-group.js'
+import { isOfPool, noteOutdatedChoice, storageOfChosenGroup } from './membership/chosen-group.js'
+import { checkNotDeleted, restBeforeOpening, waitOutRest } from './membership/deleted-name.js'
+import { longestLease } from '../base/name-rest.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
@@ -119,6 +121,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   isMachineUsed = false
   /** Whether `join` has succeeded. */
   #isJoined = false
+  /** Longest ttl of the leases when the group was deleted, in ms. */
+  #leaseMs = 0
   #isMachineClosed = false
   isWanted = false
   /** The guest clients by cluster id. The client of a former group stays open, because it may still have calls. */
@@ -369,18 +373,20 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** Loads the storage, and the group if this node has one. */
   async #load (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
-    const { storage, recovery } = await this.#inTurn(store, options, async () => {
+    const { storage, recovery, restMs } = await this.#inTurn(store, options, async () => {
       const storage = await this.#loadStorage(store, options)
       await this.#nextStep()
       if (this.machineCalls !== undefined) await checkOwnState(this.machineCalls.machine, storage, store)
-      const recovery = await readRecoveryMark(storage)
-      if (recovery === undefined) await this.#resume(store, storage)
-      return { storage, recovery }
+      const [recovery, restMs] = [await readRecoveryMark(storage), await restBeforeOpening(this.namespace, this.options, this.node)]
+      if (recovery === undefined && restMs === 0) await this.#resume(store, storage)
+      return { storage, recovery, restMs }
     })
-    if (recovery === undefined) return storage
-    // Between two turns, because it takes seconds.
+    if (recovery === undefined && restMs === 0) return storage
+    // Between two turns, because these take seconds.
     using linked = new LinkedSignal([this.member.signal, options.signal])
-    await checkRecovery(storage, recovery, { node: this.node, options: this.options, peers: this.peers, signal: linked.signal })
+    const [{ node }, { signal }] = [this, linked]
+    await waitOutRest(this.namespace, restMs, node, signal)
+    if (recovery !== undefined) await checkRecovery(storage, recovery, { node, options: this.options, peers: this.peers, signal })
     await this.#inTurn(store, options, async () => { await this.#resume(store, storage) })
     return storage
   }
@@ -688,6 +694,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // If the handle is closing already, the next `join` finds the deletion again.
     if (member.isStopping) return
     member.isDeleted = true
+    this.#leaseMs = longestLease(this.kv.state)
     logInfo(log, 'the namespace is deleted, and this node erases its data')
     this.membership?.announceDeletion()
     this.close().catch((error: unknown) => { log.error('%s is deleted, but its data is still on this node: %e', this.namespace, error) })
@@ -698,7 +705,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const clusterId = this.member.groupId as Uint8Array
     // First, because a node that has recorded the deletion never opens this group again.
     await this.#endBackupsOf(clusterId)
-    await this.node.deletions?.record(this.namespace, clusterId)
+    await this.node.deletions?.record(this.namespace, clusterId, { at: this.node.clock.wall(), leaseMs: this.#leaseMs })
     this.node.active.forget(this.namespace)
     await this.machineCalls?.reset()
   }

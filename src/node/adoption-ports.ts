@@ -2,6 +2,7 @@ import { fromString } from 'uint8arrays/from-string'
 import { DiskFullError, StoreCorruptError, UnavailableError } from '../errors.js'
 import { resolveJoinOptions } from '../api/options.js'
 import { hex } from '../base/bytes.js'
+import { longestLease } from '../base/name-rest.js'
 import { KvMachine } from '../kv/index.js'
 import { openDamagedStorage, openGroupStorage, RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../storage/index.js'
 import { peerIdOf } from '../wire/index.js'
@@ -156,10 +157,4 @@ export class NodeAdoptionPorts implements AdoptionPorts {
       await storage.close()
     }
   }
-}
-
-function longestLease (state: Pick<KvState, 'leases'>): number {
-  let longest = 0
-  for (const ttl of state.leases().values()) longest = Math.max(longest, ttl)
-  return longest
 }

@@ -19,6 +19,7 @@ import { awaitReturningPeers } from '../mesh/bootstrap/returning-peers.js'
 import { serve, serveWithoutDisk } from '../requests/member/command-handlers.js'
 import { passingPool, PoolPassage } from './pools/pool-passage.js'
 import { AssembledNode } from './assemble-node.js'
+import { waitOutRest } from '../member/membership/deleted-name.js'
 import { Libp2pNetwork } from './libp2p-network.js'
 import { Stops } from '../base/async/stops.js'
 import { isInApplication, processProbes } from '../health/lateness.js'
@@ -521,7 +522,16 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     throw new MembershipError(message, { cause: failures[0] })
   }
 
-  async dropData (namespace: string): Promise<void> { await (await this.release(namespace))?.drop(namespace) }
+  async dropData (namespace: string): Promise<void> {
+    const deletions = await this.release(namespace)
+    if (deletions === undefined) return
+    const { node } = this.#open()
+    const restMs = await deletions.restOf(namespace, node.clock.wall())
+    if (restMs === 0) return await deletions.drop(namespace)
+    await waitOutRest(namespace, restMs, node, deletions.stopping)
+    // The program may have joined the name meanwhile.
+    await (await this.release(namespace))?.drop(namespace)
+  }
 
   /** Closes a namespace so that its data can be erased, and returns the part that does that. */
   async release (namespace: string): Promise<Deletions | undefined> {

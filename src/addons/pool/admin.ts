@@ -4,14 +4,17 @@ import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../../base
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { majority } from '../../raft/quorum.js'
 import { isTransient } from '../../base/failures.js'
+import { restNotice } from '../../base/name-rest.js'
+import { shell } from '../../base/shell.js'
 import { adoptionAlarms } from './adoption-alarms.js'
 import { BackupRequest } from './backup-request.js'
-import { adoptionOf, deleted, Directory, findNode, nameIn, NODES, PLACEMENTS, PLANNER, versioned, without } from './directory.js'
+import {
+  adoptionOf, deleted, Directory, findNode, nameIn, NODES, notResting, PLACEMENTS, PLANNER, versioned, without
+} from './directory.js'
 import { checkHasSettings } from './first-settings.js'
 import { checkSettings } from './options.js'
 import { isShort } from './planned-load.js'
 import { OVERDUE, overdueAlarms } from './overdue.js'
-import { takesCopies } from './planned-load.js'
 import { place } from './planner.js'
 import { plannedNodes, statusOf } from './status.js'
 import type { NodeRecord, Placement, Versioned } from './directory.js'
@@ -23,6 +26,7 @@ import type {
 } from '../../api/api.js'
 import type { PoolBackupOptions, PoolBackupProgress } from '../../api/backup.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { RestOptions } from '../../base/name-rest.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -55,28 +59,44 @@ export class PoolAdmin {
   constructor (private readonly init: PoolAdminInit) { this.#directory = new Directory(init.directory) }
 
   /** Creates a namespace unless it exists. Resolves once it can be used. */
-  async create (name: string, options: PoolNamespaceSettings & AbortOptions = {}): Promise<PoolPlacement> {
-    checkOptions(options, ['quota', 'preset', 'signal'], 'the options of create')
-    const given = checkSettings(options)
+  async create (name: string, settings: PoolNamespaceSettings = {}, options: RestOptions = {}): Promise<PoolPlacement> {
+    const given = checkSettings(settings)
     const placement = await this.ensure(name, given, options)
     checkHasSettings(this.#directory.namespaceOf(name), given, placement.settings ?? {})
     return this.#view(name, placement)
   }
 
   /** Like {@link create}, and returns the placement as it is stored. */
-  async ensure (name: string, settings: PoolNamespaceSettings, options: AbortOptions): Promise<Placement> {
+  async ensure (name: string, settings: PoolNamespaceSettings, options: RestOptions): Promise<Placement> {
+    const { pool } = this.#directory
+    for (let isFirst = true; ; isFirst = false) {
+      const result = await this.#placeUnlessResting(name, settings, options)
+      if (typeof result !== 'number') return result
+      const notice = restNotice(`${pool}/${name}`, result, shell`run "raftmesh pool create ${pool} ${name} --ignore-leases"`)
+      if (isFirst) options.onWait?.(notice)
+      // An operator may end the rest.
+      await pause(this.init.clock, Math.min(result + RETRY_MS, FOUNDER_MS), options.signal)
+    }
+  }
+
+  /** Returns the placement once it is ready, or how long a deleted name still rests, in ms. */
+  async #placeUnlessResting (name: string, settings: PoolNamespaceSettings, options: RestOptions): Promise<Placement | number> {
     let isFounderLate = false
-    /** Whether this call has waited for nodes to drop the data of a deleted group. */
+    /** Whether this call has waited for the nodes of a deleted group. */
     let hasWaited = false
     return await this.#persist(`${this.#directory.namespaceOf(name)} could not be opened`, options, async (signal, waitsFor) => {
       let found = await this.#directory.placement(name, { signal })
       if (found?.value.state === 'ready') return found.value
       if (found?.value.state === 'deleted' && !hasWaited) {
-        found = await this.#whenEnoughAreFree(name, found, signal)
+        found = await this.#whenLeft(name, found, signal)
         hasWaited = true
       }
       if (found === undefined || found.value.state === 'deleted' || (isFounderLate && isUnfounded(found.value))) {
-        found = await this.#directory.change(name, found, await this.#newPlacement(found?.value, settings, signal), { signal })
+        if (options.ignoresLeases === true) await this.#directory.endRest(name, { signal })
+        const placement = await this.#newPlacement(found?.value, settings, signal)
+        found = await this.#directory.change(name, found, placement, { signal, fence: notResting(name) })
+        const restMs = found === undefined ? await this.#directory.restOf(name, { signal }) : 0
+        if (restMs > 0) return restMs
       }
       isFounderLate = false
       if (found === undefined || found.value.state === 'ready') return found?.value
@@ -214,20 +234,17 @@ export class PoolAdmin {
   }
 
   /**
-   * Waits until enough nodes have dropped the copies of a deleted group, so that a new one of its name gets all its copies. That takes them
-   * one write each. Returns the placement as it is then, or after {@link FOUNDER_MS}.
+   * Waits until the nodes of a deleted group that respond have reported its leases, and are free for a new copy. Returns the placement as
+   * it is then, or after {@link FOUNDER_MS}.
    */
-  async #whenEnoughAreFree (name: string, from: Versioned<Placement>, signal: AbortSignal): Promise<Versioned<Placement> | undefined> {
-    const { replicas, nodes } = await this.#readCandidates(signal)
-    const usable = nodes.filter(takesCopies)
-    const hasEnough = (among: readonly Candidate[], { leaving }: Placement): boolean => {
-      return among.filter(({ peer }) => !leaving.includes(peer)).length >= Math.min(replicas, among.length)
-    }
-    if (hasEnough(usable, from.value)) return from
-    const reached = await this.#reach(usable, signal)
-    const live = usable.filter((_, i) => reached[i])
-    if (hasEnough(live, from.value)) return from
-    return await this.#until(name, from, placement => placement.state !== 'deleted' || hasEnough(live, placement), signal)
+  async #whenLeft (name: string, from: Versioned<Placement>, signal: AbortSignal): Promise<Versioned<Placement> | undefined> {
+    const { nodes: all } = await this.#readCandidates(signal)
+    const nodes = all.filter(({ peer, state }) => state === 'up' && from.value.leaving.includes(peer))
+    const reached = await this.#reach(nodes, signal)
+    const live = nodes.filter((_, i) => reached[i])
+    if (live.length === 0) return from
+    const hasLeft = ({ state, leaving }: Placement): boolean => state !== 'deleted' || !live.some(({ peer }) => leaving.includes(peer))
+    return await this.#until(name, from, hasLeft, signal)
   }
 
   /** Returns whether each node responds. A node that has just died still has its lease. */

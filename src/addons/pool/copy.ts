@@ -63,6 +63,8 @@ export class Copy {
   #readyId: string | undefined
   #joinedAt = 0
   #reachedAt = -Infinity
+  /** When the leases of a deleted group end. A step that is repeated finds that group closed. */
+  #leasesEndAt = -Infinity
 
   constructor (private readonly init: CopyInit, readonly name: string) {
     this.#namespace = init.directory.namespaceOf(name)
@@ -157,7 +159,7 @@ export class Copy {
       }
       if (!(error instanceof NamespaceDeletedError) || placement.state === 'deleted') throw error
       // Also if a program has called `destroy` on a handle.
-      return await this.#change(assigned, deleted(placement), signal)
+      return await this.#markDeleted(assigned, signal)
     }
   }
 
@@ -264,7 +266,7 @@ export class Copy {
     if (await this.adoption.lead(assigned, cluster, signal)) return Infinity
     if (assigned.value.state === 'deleting') {
       await cluster.destroy({ signal })
-      return await this.#change(assigned, deleted(assigned.value), signal)
+      return await this.#markDeleted(assigned, signal)
     }
     const peers = (votes: boolean): string[] => cluster.members().filter(({ voter }) => voter === votes).map(({ peer }) => peer.toString())
     const removed = (cluster.policy().removed ?? []).filter(peer => !rights.isBanned(peer))
@@ -292,11 +294,25 @@ export class Copy {
     }
     // The data of any other group of this name is empty, or was deleted by the user.
     if (placement.id !== undefined && !await this.#isDispensable(placement, signal)) return WAIT_MS
+    if (placement.id === undefined) await this.#reportLeases(signal)
     await this.close()
     await this.#remember(undefined)
     await discardData(this.#namespace)
     this.#health.reset()
     return await this.#change(assigned, { ...placement, leaving: without(placement.leaving, [self]) }, signal)
+  }
+
+  async #markDeleted (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
+    await this.#reportLeases(signal)
+    return await this.#change(assigned, deleted(assigned.value), signal)
+  }
+
+  /** Makes the name rest for the leases of the deleted group. Each node does that, because another one may have been behind. */
+  async #reportLeases (signal: AbortSignal): Promise<void> {
+    const { ports: { clock, closeDeleted }, directory } = this.init
+    const leaseMs = await closeDeleted(this.#namespace)
+    this.#leasesEndAt = Math.max(this.#leasesEndAt, clock.now() + leaseMs)
+    if (this.#leasesEndAt > clock.now()) await directory.extendRest(this.name, this.#leasesEndAt - clock.now(), { signal })
   }
 
   /** Asks the group itself whether all wished nodes vote, and this one is no member. */

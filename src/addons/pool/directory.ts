@@ -14,6 +14,8 @@ export const SETTINGS = 'pool/settings'
 export const PLACEMENTS = 'pool/ns/'
 export const NODES = 'pool/node/'
 export const PRESENCE = 'pool/up/'
+/** Prefix of the deleted names that rest. Each key expires with the longest lease of the deleted group. */
+const RESTS = 'pool/rest/'
 /** Prefix of the rows of workers. */
 export const WORK = 'work/'
 /** Name of the election of the planner. */
@@ -225,6 +227,28 @@ export class Directory {
     return groups.flatMap(clusterId => deletionTasks(peers, name, clusterId))
   }
 
+  /** Returns how long a deleted name still rests, in ms. It is at least 1 until the key is gone. */
+  async restOf (name: string, options: AbortOptions): Promise<number> { return (await this.#readRest(name, options)).leftMs }
+
+  /** Makes a deleted name rest for at least `ms` from now. */
+  async extendRest (name: string, ms: number, { signal }: AbortOptions): Promise<void> {
+    for (let isDone = ms === 0; !isDone;) {
+      const { leftMs, compare } = await this.#readRest(name, { signal })
+      if (leftMs >= ms) return
+      const set = { type: 'set', key: RESTS + name, value: '{}', ttl: Math.ceil(ms) } as const
+      isDone = (await this.kv.txn({ compare: [compare], then: [set] }, { signal })).succeeded
+    }
+  }
+
+  async endRest (name: string, { signal }: AbortOptions): Promise<void> { await this.kv.delete(RESTS + name, { signal }) }
+
+  async #readRest (name: string, { signal }: AbortOptions): Promise<{ leftMs: number, compare: Comparison }> {
+    const key = RESTS + name
+    const row = (await this.kv.scan({ key, keysOnly: true, ttls: true, signal })).rows.at(0)
+    if (row === undefined) return { leftMs: 0, compare: notResting(name) }
+    return { leftMs: Math.max(1, row.ttl ?? 0), compare: { key, modRevision: row.modRevision } }
+  }
+
   /** Changes the record of a node, and tries again if another change comes first. `also`: more operations of the same step. */
   async changeNode (
     peer: string, change: (before: NodeRecord | undefined) => NodeRecord, { signal, also = [] }: AbortOptions & { also?: TxnOperation[] }
@@ -242,6 +266,9 @@ export class Directory {
 export function unchanged (key: string, before: Versioned<unknown> | undefined): Comparison {
   return before === undefined ? { key, exists: false } : { key, modRevision: before.revision }
 }
+
+/** Returns a comparison that holds unless a name rests. */
+export const notResting = (name: string): Comparison => ({ key: RESTS + name, exists: false })
 
 /** Returns the placement of a group that has ended. All its nodes drop their copies. */
 export function deleted ({ nodes, leaving, keepers = [] }: Placement): Placement {

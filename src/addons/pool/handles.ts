@@ -3,6 +3,7 @@ import { NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '
 import { REST_AFTER } from '../../api/options.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { isTransient } from '../../base/failures.js'
+import { logInfo } from '../../base/log.js'
 import { FOR_POOL } from '../../api/pool-hooks.js'
 import { NODES } from './directory.js'
 import { checkHasSettings, isSameQuota } from './first-settings.js'
@@ -86,7 +87,7 @@ export class Handles {
 
   /** Finds out which group has a name now. */
   async #locate (name: string, settings: PoolNamespaceSettings | undefined, options: AbortOptions): Promise<Opened> {
-    const { ports: { clock, memory }, admin, directory } = this.init
+    const { ports: { clock, log, memory }, admin, directory } = this.init
     const opened = this.#opened.get(name)
     const shared = opened?.shared?.deref()
     const isDeleted = shared?.deleted === true
@@ -104,7 +105,8 @@ export class Handles {
       if (settings === undefined && placement?.state !== 'creating' && placement?.state !== 'restoring') {
         throw new UnknownNamespaceError(`The pool ${directory.pool} has no namespace "${name}": create it first`)
       }
-      placement = await admin.ensure(name, settings ?? {}, options)
+      const onWait = (notice: string): void => { logInfo(log, '%s', notice) }
+      placement = await admin.ensure(name, settings ?? {}, { signal: options.signal, onWait })
     }
     const location = { id: placement.id as string, nodes: placement.nodes }
     if (JSON.stringify(location) !== JSON.stringify(known)) await memory?.set(OPENED + name, JSON.stringify(location))

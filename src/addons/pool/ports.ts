@@ -45,6 +45,8 @@ export interface PoolPorts {
   readonly log: Log
   /** Undefined on a node without a data directory. */
   readonly memory: PoolMemory | undefined
+  /** Closes a namespace that is deleted, and returns how long its leases may still last, in ms. */
+  readonly closeDeleted: (namespace: string) => Promise<number>
   /** Closes a namespace, and resolves when its data on this node can never be opened again. It is erased in the background. */
   readonly discardData: (namespace: string) => Promise<void>
   readonly directories: KnownDirectories

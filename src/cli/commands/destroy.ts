@@ -1,6 +1,7 @@
 import { checkNamespace } from '../../api/validate.js'
 import { dataDirOf } from '../data-dir.js'
 import { toJson } from '../output.js'
+import { ignoreLeases, restOptions } from '../rest-options.js'
 import { reach, rights, stopped } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import { withClient } from '../with-client.js'
@@ -22,11 +23,12 @@ async function runDestroy (parsed: Parsed, context: RunContext): Promise<number>
   })(parsed, context)
 }
 
-async function runDropData (parsed: Parsed, { output }: RunContext): Promise<number> {
+async function runDropData (parsed: Parsed, context: RunContext): Promise<number> {
+  const { output } = context
   checkConfirmed(parsed, 'on this node')
   const [namespace] = parsed.positionals
   const dataDir = await dataDirOf(parsed)
-  await (await import('../../recovery/offline/drop-data.js')).dropStoredData(dataDir, namespace)
+  await (await import('../../recovery/offline/drop-data.js')).dropStoredData(dataDir, namespace, restOptions(parsed, context))
   output.out(parsed.flag('json') ? toJson({ dropped: namespace }) : `${dataDir} has nothing of ${namespace} now`)
   return 0
 }
@@ -43,7 +45,7 @@ export const destroyCommands = {
   'drop-data': {
     positionals: ['NS'],
     summary: 'erase the copy of a namespace, or the marker of its deletion, on a node that is not running',
-    options: { yes, data: stopped.data, json: stopped.json },
+    options: { yes, ...ignoreLeases, data: stopped.data, json: stopped.json },
     run: runDropData
   }
 } as const satisfies Record<string, Command>

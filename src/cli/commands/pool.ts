@@ -8,6 +8,7 @@ import { distinctNamer } from '../node-names.js'
 import { printLines, table, toJson } from '../output.js'
 import { askAboutPool, waitInCommand } from '../pool-questions.js'
 import { reachNode, requestTimeout } from '../reach.js'
+import { ignoreLeases, restOptions } from '../rest-options.js'
 import { eachRequest, reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import type { Client, PoolNode, PoolPlacement, PoolStatus, Preset, Size } from '../../api/api.js'
@@ -93,10 +94,12 @@ const showStatus: PoolHandler = async (admin, _parsed, { signal, output, json })
   return 0
 }
 
-const createName: PoolHandler = async (admin, parsed, { signal, output, json }) => {
+const createName: PoolHandler = async (admin, parsed, context) => {
+  const { output, json } = context
   const [bytes, keys] = [parsed.text('quota-bytes'), parsed.number('quota-keys')]
   const quota = bytes === undefined && keys === undefined ? undefined : { bytes: bytes as Size | undefined, keys }
-  const placement = await admin.create(parsed.positionals[1], { quota, preset: parsed.text('preset') as Preset | undefined, signal })
+  const settings = { quota, preset: parsed.text('preset') as Preset | undefined }
+  const placement = await admin.create(parsed.positionals[1], settings, restOptions(parsed, context))
   output.out(json ? toJson(placement) : `${placement.namespace} is ready`)
   return 0
 }
@@ -177,6 +180,7 @@ export const poolCommands = {
       'quota-bytes': { type: 'string', value: 'SIZE', help: 'first quota of a new namespace, such as 100MB (default: none)' },
       'quota-keys': { type: 'string', value: 'N', least: 0, help: 'maximum number of keys of a new namespace (default: none)' },
       preset: { type: 'string', value: 'NAME', help: 'timeouts of a new namespace: local, regional or global (default: as its nodes)' },
+      ...ignoreLeases,
       ...reach
     },
     run: withPool(createName)

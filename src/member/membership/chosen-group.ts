@@ -1,9 +1,8 @@
 import { fromString } from 'uint8arrays/from-string'
 import { ForeignClusterError, InvalidArgumentError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
-import { deletedError } from '../../requests/protocol/deletion.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
-import type { Deletions, GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
+import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 
 export interface ChosenGroupPorts {
   readonly options: Pick<ResolvedJoinOptions, 'binding' | 'clusterId' | 'keepsOtherGroup' | 'machine' | 'poolSettings'>
@@ -98,25 +97,4 @@ async function switchGroup (storage: GroupStorage, ports: ChosenGroupPorts): Pro
     await storage.close()
   } else await storage.abandon(rejoin)
   return await reopen()
-}
-
-/**
- * Refuses to open a deleted namespace, unless the options ask for a new group: the mode `force`, or the cluster id of another group. A
- * program that restarts with its usual options must not bring the name back as an empty namespace.
- *
- * @throws NamespaceDeletedError
- */
-export async function checkNotDeleted (
-  { namespace, identity }: GroupStorage, options: Pick<ResolvedJoinOptions, 'binding' | 'bootstrap' | 'clusterId' | 'machine'>,
-  deletions?: Deletions
-): Promise<void> {
-  const { bootstrap, clusterId, machine } = options
-  if (deletions === undefined || (identity !== undefined && (clusterId === undefined || clusterId === hex(identity.clusterId)))) return
-  if (!await deletions.hasName(namespace)) return
-  // A crash may have come between the marker and the reset.
-  if (identity === undefined) await machine?.reset?.()
-  // A pool is destroyed only while it is empty, so a new directory hides no loss.
-  const mayFound = bootstrap.mode === 'force' || options.binding !== undefined
-  const isNew = clusterId === undefined ? mayFound : !await deletions.has(fromString(clusterId, 'base16'))
-  if (!isNew) throw deletedError(namespace)
 }

@@ -63,7 +63,10 @@ export class PoolPassage {
     const pool = this.#poolFor(namespace, from.peer, operatorToken)
     if (Object.values(action).every(field => field === undefined)) return {}
     const { signal } = from
-    const client = await pool.handleOf(name, { signal })
+    const client = await pool.handleOf(name, { signal }).catch((error: unknown) => {
+      // The caller has met a group of this name.
+      throw error instanceof UnknownNamespaceError && clusterId !== undefined ? deletedError(`${namespace}/${name}`) : error
+    })
     // The caller has proved only the key of the directory.
     if (name !== '' && pool.hasOwnKeys(name)) {
       throw new NotAuthorizedError(`${client.namespace} has a key of its own: run this on one of the nodes that have a copy of it`)

@@ -1,0 +1,107 @@
+import { Readable } from 'node:stream'
+import { afterAll, beforeAll, describe, it } from 'vitest'
+import { NamespaceDeletedError } from '../../src/index.js'
+import { testMesh } from '../../src/testing/index.js'
+import { POOL, PoolNodes } from '../../test/support/pool-nodes.js'
+import type { Client, Cluster } from '../../src/index.js'
+import type { TestMesh } from '../../src/testing/index.js'
+
+const RESTS = /was deleted while it had leases.*can be used again in (59 min|1 h).*--ignore-leases/
+const TTL = 4_000
+
+/** Grants a lease whose holder reaches nobody from then on. Returns the time until which the holder relies on it. */
+async function cutOffHolder (client: Client | Cluster): Promise<number> {
+  const sentAt = performance.now()
+  await client.leases.grant({ ttl: TTL })
+  return sentAt + TTL
+}
+
+describe.concurrent('the name of a deleted tenant', () => {
+  let nodes: PoolNodes
+  beforeAll(async () => { nodes = await PoolNodes.start(['a', 'b', 'c', 'd', 'e', 'f']) })
+  afterAll(async () => { await nodes?.[Symbol.asyncDispose]() })
+
+  const ways = {
+    delete: async (name: string) => await nodes.get('b').pool.delete(name),
+    force: async (name: string) => await nodes.get('b').pool.delete(name, { force: true }),
+    destroy: async (name: string) => { await (await nodes.get('c').pool.open(name)).destroy() }
+  }
+
+  it.for(Object.keys(ways) as Array<keyof typeof ways>)('gets no group while a lease may last, after %s', async (way, { expect }) => {
+    const old = await nodes.get('a').pool.open(way)
+    const heldUntil = await cutOffHolder(old)
+    await ways[way](way)
+    await expect.poll(async () => await nodes.get('c').pool.find(way), { timeout: 30_000 }).toBeUndefined()
+    const anew = await nodes.get('c').pool.open(way)
+    expect(anew.clusterId).not.toBe(old.clusterId)
+    expect(performance.now()).toBeGreaterThan(heldUntil)
+  })
+
+  it('is restored only when its leases are over, or after maxLeaseWait', async ({ expect }) => {
+    const { pool } = nodes.get('a')
+    const backup = Buffer.concat(await Readable.from((await pool.open('restored')).backup()).toArray())
+    const heldUntil = await cutOffHolder(await pool.open('restored'))
+    await pool.delete('restored', { force: true })
+    await pool.restore('restored', { from: Readable.from([backup]) })
+    expect(performance.now()).toBeGreaterThan(heldUntil)
+
+    await (await pool.open('restored')).leases.grant({ ttl: '1h' })
+    await pool.delete('restored')
+    await pool.restore('restored', { from: Readable.from([backup]), maxLeaseWait: 0 })
+    await (await pool.open('restored')).set('key', 'value')
+  })
+
+  it('is refused at once while a long lease may last, and free if the lock was released', async ({ expect }) => {
+    const { pool } = nodes.get('a')
+    await (await (await pool.open('long')).lock('job', { ttl: '1h' })).release()
+    await pool.delete('long')
+    await (await pool.open('long')).lock('job', { ttl: '1h' })
+    await pool.delete('long')
+    await expect(nodes.get('f').pool.open('long')).rejects.toThrow(RESTS)
+    expect(await pool.find('long')).toBeUndefined()
+  })
+
+  it('is known as deleted to a client that knows no directory, when the nodes have dropped their copies', async ({ expect }) => {
+    const { pool, node } = nodes.get('a')
+    await pool.open('plain')
+    const peers = (await pool.find('plain'))?.nodes ?? []
+    await using client = node.client(`${POOL}/plain`, { peers: [...peers] })
+    await client.set('key', 'value')
+    await pool.delete('plain')
+    const directory = node.client(POOL)
+    await expect.poll(async () => await directory.get('pool/ns/plain'), { timeout: 30_000 }).toBeUndefined()
+    await expect(client.get('key')).rejects.toThrow(NamespaceDeletedError)
+  })
+})
+
+describe.concurrent('the name of a destroyed namespace', () => {
+  const FORCE = { preset: 'local', bootstrap: { mode: 'force' } } as const
+  let mesh: TestMesh
+  beforeAll(async () => { mesh = await testMesh({ nodes: 1 }) })
+  afterAll(async () => { await mesh.close() })
+
+  const ways = {
+    force: async (namespace: string): Promise<Cluster> => await mesh.at(0).node.join(namespace, FORCE),
+    dropData: async (namespace: string): Promise<Cluster> => {
+      await mesh.at(0).node.raft.dropData(namespace)
+      return await ways.force(namespace)
+    }
+  }
+
+  it.for(Object.keys(ways) as Array<keyof typeof ways>)('gets no group while a lease may last, by %s', async (way, { expect }) => {
+    const namespace = `/raft/${way}`
+    const old = await ways.force(namespace)
+    const heldUntil = await cutOffHolder(old)
+    await old.destroy()
+    const second = await ways[way](namespace)
+    expect(performance.now()).toBeGreaterThan(heldUntil)
+
+    await (await second.lock('job', { ttl: '1h' })).release()
+    await second.destroy()
+    const third = await ways[way](namespace)
+    await third.lock('job', { ttl: '1h' })
+    await third.destroy()
+    await expect(mesh.at(0).node.join(namespace)).rejects.toThrow(NamespaceDeletedError)
+    await expect(ways[way](namespace)).rejects.toThrow(RESTS)
+  })
+})

@@ -1,0 +1,40 @@
+/**
+ * After a deletion, the name of a namespace *rests* for the longest ttl of its leases. A holder that reaches no member keeps its lock that
+ * long, so a new group would give the lock a second holder.
+ */
+import { UnavailableError } from '../errors.js'
+import { durationText } from './duration-text.js'
+import { shell } from './shell.js'
+import type { AbortOptions } from './async/signals.js'
+
+/** Longest rest that a call waits for, in ms. A lease may last a day. */
+const MAX_WAIT_MS = 120_000
+
+/** Options of a command that may have to wait for a rest. */
+export interface RestOptions extends AbortOptions {
+  /** The operator confirms that all holders have stopped. */
+  readonly ignoresLeases?: boolean | undefined
+  readonly onWait?: ((notice: string) => void) | undefined
+}
+
+/** Returns the longest ttl of a group's leases, in ms. A state machine of a program has none. */
+export function longestLease (state: { leases: () => ReadonlyMap<number, number> } | undefined): number {
+  let longest = 0
+  for (const ttl of state?.leases().values() ?? []) longest = Math.max(longest, ttl)
+  return longest
+}
+
+/**
+ * Returns the progress message of a call that waits for the end of a rest. `override`: how to go on without the wait.
+ *
+ * @throws UnavailableError if the rest is too long to wait for
+ */
+export function restNotice (
+  namespace: string, leftMs: number, override = 'stop this node, and erase all that it has of the name with ' +
+    shell`"raftmesh drop-data ${namespace} --ignore-leases"`
+): string {
+  const notice = `${namespace} was deleted while it had leases, such as those of locks. Their holders may not know that yet, so the ` +
+    `name can be used again in ${durationText(Math.max(1_000, leftMs))}`
+  if (leftMs <= MAX_WAIT_MS) return notice
+  throw new UnavailableError(`${notice}. Try again then, or use another name. If all holders have stopped, ${override}`)
+}
