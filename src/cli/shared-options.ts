@@ -12,7 +12,7 @@ export const keyFile = {
 export const reach = {
   ...keyFile,
   data: {
-    type: 'string', value: 'DIR', env: 'RAFTMESH_DATA',
+    type: 'string', short: 'd', value: 'DIR', env: 'RAFTMESH_DATA',
     help: 'use the node that runs on this data directory (default ./raftmesh-data)'
   },
   peer: {
@@ -46,7 +46,7 @@ export const wholeNode = {
 
 export const stopped = {
   data: {
-    type: 'string', value: 'DIR', env: 'RAFTMESH_DATA',
+    type: 'string', short: 'd', value: 'DIR', env: 'RAFTMESH_DATA',
     help: 'data directory of a node that is not running (default ./raftmesh-data)'
   },
   ...keyFile,
