@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream'
+import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { NamespaceDeletedError } from '../../src/index.js'
 import { testMesh } from '../../src/testing/index.js'
@@ -37,6 +38,21 @@ describe.concurrent('the name of a deleted tenant', () => {
     expect(performance.now()).toBeGreaterThan(heldUntil)
   })
 
+  it.for([false, true])('rests for a lease that is granted during the deletion, with force: %s', async (force, { expect }) => {
+    let grants = 0
+    for (let n = 0; n < 12; n++) {
+      const name = `race-${force}-${n}`
+      const tenant = await nodes.get('a').pool.open(name)
+      const deleting = nodes.get('b').pool.delete(name, { force })
+      await pause(2 * n)
+      const isGranted = await tenant.leases.grant({ ttl: '1h' }).then(() => true, () => false)
+      await deleting
+      if (isGranted) await expect(nodes.get('c').pool.open(name)).rejects.toThrow(RESTS)
+      grants += Number(isGranted)
+    }
+    expect(grants).toBeGreaterThan(0)
+  })
+
   it('is restored only when its leases are over, or after maxLeaseWait', async ({ expect }) => {
     const { pool } = nodes.get('a')
     const backup = Buffer.concat(await Readable.from((await pool.open('restored')).backup()).toArray())
@@ -72,6 +88,38 @@ describe.concurrent('the name of a deleted tenant', () => {
     await expect.poll(async () => await directory.get('pool/ns/plain'), { timeout: 30_000 }).toBeUndefined()
     await expect(client.get('key')).rejects.toThrow(NamespaceDeletedError)
   })
+})
+
+it.concurrent('a tenant without a majority rests for the leases in the copy that is left, and keeps its directory', async ({ expect }) => {
+  await using nodes = await PoolNodes.start(['a', 'b', 'c', 'd', 'e'])
+  const { pool, node, peer } = nodes.get('a')
+  await (await pool.open('anna')).leases.grant({ ttl: '1h' })
+  await node.raft.joined(`${POOL}/anna`)?.barrier()
+  await expect.poll(() => node.raft.joined(POOL)?.members().filter(({ voter }) => voter).length, { timeout: 60_000 }).toBe(5)
+  const copies = (await pool.find('anna'))?.nodes ?? []
+  for (const each of [...nodes.running.values()]) if (each.peer !== peer && copies.includes(each.peer)) await nodes.stop(each.name)
+  await pool.delete('anna', { force: true })
+  await expect(pool.open('anna')).rejects.toThrow(RESTS)
+  await expect(node.raft.joined(POOL)?.destroy()).rejects.toThrow(/"anna" had leases.*Try again in (59 min|1 h)/)
+})
+
+it.concurrent.for([true, false])('a member that was away takes the rest from the others, with a lease: %s', async (isHeld, { expect }) => {
+  await using mesh = await testMesh({ nodes: 3 })
+  const namespace = '/raft/away'
+  const [a, , c] = await mesh.join(namespace)
+  // The member's own state says the opposite.
+  const lease = isHeld ? undefined : await a.leases.grant({ ttl: '1h' })
+  await c.barrier()
+  await c.close()
+  await a.waitForLeader()
+  await (lease === undefined ? a.leases.grant({ ttl: '1h' }) : a.leases.revoke(lease.id))
+  await a.destroy()
+
+  const { node } = mesh.at(2)
+  const back = await node.join(namespace, { preset: 'local' })
+  await new Promise(resolve => { back.addEventListener('deleted', resolve) })
+  const dropping = node.raft.dropData(namespace)
+  await (isHeld ? expect(dropping).rejects.toThrow(RESTS) : expect(dropping).resolves.toBeUndefined())
 })
 
 describe.concurrent('the name of a destroyed namespace', () => {

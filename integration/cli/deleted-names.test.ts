@@ -1,4 +1,6 @@
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { createNode } from '../../src/index.js'
@@ -42,17 +44,34 @@ it('"pool create" waits for the leases of a deleted name, unless it is told not 
   expect(await cli(...create)).toContain('is ready')
 })
 
-it('"drop-data" keeps the marker while a lease may last, unless it is told not to', async () => {
+it('"drop-data" and "restore" refuse a name while a long lease may last, unless they are told not to', async () => {
   const [dataDir, namespace] = [join(directory, 'data'), '/raft/shop']
   await using first = await createNode({ dataDir })
   const cluster = await first.join(namespace, { bootstrap: { mode: 'force' } })
+  const file = join(directory, 'shop.backup')
+  await writeFile(file, cluster.backup())
   await cluster.leases.grant({ ttl: '1h' })
   await cluster.destroy()
   await first.stop()
 
-  const drop = ['drop-data', namespace, '--yes', '--data', dataDir]
-  await expect(cli(...drop)).rejects.toThrow('add --ignore-leases')
-  expect(await cli(...drop, '--ignore-leases')).toContain('has nothing of')
+  const drop = ['drop-data', namespace, '--yes', '-d', dataDir]
+  const restore = ['restore', file, '-n', namespace, '-d', dataDir]
+  for (const command of [drop, restore]) await expect(cli(...command)).rejects.toThrow('with --ignore-leases')
+  expect(await cli(...restore, '--ignore-leases')).toContain('restored')
   await using second = await createNode({ dataDir })
-  await (await second.join(namespace, { bootstrap: { mode: 'force' } })).set('key', 'value')
+  await (await second.join(namespace)).set('key', 'value')
+  await second.stop()
+  expect(await cli(...drop, '--ignore-leases')).toContain('has nothing of')
+})
+
+it('"cron run" fails when its namespace is deleted', async () => {
+  const dataDir = join(directory, 'data')
+  await using node = await createNode({ dataDir })
+  const cluster = await node.join('/raft/shop', { bootstrap: { mode: 'force' } })
+  await cluster.cron.add({ name: 'job', schedule: '* * * * * *', delivery: 'at-most-once' })
+  const ticked = join(directory, 'ticked')
+  const ended = cli('cron', 'run', '/raft/shop', 'job', '-d', dataDir, '--', process.execPath, '-e', 'fs.writeFileSync(process.argv[1], "")', ticked).catch(String)
+  await expect.poll(() => existsSync(ticked), wait).toBe(true)
+  await cluster.destroy()
+  expect(await ended).toMatch(/^Error: Command failed[^]*raftmesh: .*was deleted/)
 })

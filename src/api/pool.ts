@@ -72,7 +72,10 @@ export interface PoolListOptions extends AbortOptions {
 }
 
 export interface PoolDeleteOptions extends AbortOptions {
-  /** Makes the nodes drop their copies without a decision of the group. Use it for a group that has lost its majority. Default false. */
+  /**
+   * If the group does not respond within five seconds, makes the nodes drop their copies without it. Use it for a group that has lost its
+   * majority. Stop the holders of its locks first, because the nodes that are left may not know all of them. Default false.
+   */
   force?: boolean | undefined
 }
 

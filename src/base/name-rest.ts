@@ -7,6 +7,8 @@ import { durationText } from './duration-text.js'
 import { shell } from './shell.js'
 import type { AbortOptions } from './async/signals.js'
 
+/** Members that cannot be asked may have granted leases. Those are taken to have the default ttl, in ms. */
+export const UNKNOWN_LEASE_MS = 10_000
 /** Longest rest that a call waits for, in ms. A lease may last a day. */
 const MAX_WAIT_MS = 120_000
 
@@ -15,6 +17,14 @@ export interface RestOptions extends AbortOptions {
   /** The operator confirms that all holders have stopped. */
   readonly ignoresLeases?: boolean | undefined
   readonly onWait?: ((notice: string) => void) | undefined
+}
+
+/** What a node knows of the leases of a namespace. */
+export interface KnownLeases {
+  /** How long they may last, in ms. */
+  readonly leaseMs: number
+  /** The time comes from the marker of a deletion. Otherwise it comes from an open copy, which may be behind. */
+  readonly isFinal: boolean
 }
 
 /** Returns the longest ttl of a group's leases, in ms. A state machine of a program has none. */
@@ -30,8 +40,8 @@ export function longestLease (state: { leases: () => ReadonlyMap<number, number>
  * @throws UnavailableError if the rest is too long to wait for
  */
 export function restNotice (
-  namespace: string, leftMs: number, override = 'stop this node, and erase all that it has of the name with ' +
-    shell`"raftmesh drop-data ${namespace} --ignore-leases"`
+  namespace: string, leftMs: number,
+  override = shell`stop this node, and run "raftmesh drop-data ${namespace} --yes --ignore-leases" on it`
 ): string {
   const notice = `${namespace} was deleted while it had leases, such as those of locks. Their holders may not know that yet, so the ` +
     `name can be used again in ${durationText(Math.max(1_000, leftMs))}`

@@ -4,7 +4,6 @@ import { NotAuthorizedError, UnknownNamespaceError } from '../errors.js'
 import { checkNamespace, isNamespace } from '../api/validate.js'
 import { whenCleanedUp } from '../recipes/shared/clean-up.js'
 import { keyRing } from './key-file.js'
-import { passedClient } from './passed-client.js'
 import { reachNode, REQUEST_MS, requestTimeout } from './reach.js'
 import type { Command, Handler } from './command.js'
 import type { ReachedNode } from './reached-node.js'
@@ -35,7 +34,7 @@ export function withClient (handler: Handler, use: ClientUse = {}): Command['run
     await using client = await node.client(namespace, init).catch(async (error: unknown) => {
       const pool = namespace.slice(0, namespace.lastIndexOf('/'))
       if (!(error instanceof UnknownNamespaceError) || needsMember || !isNamespace(pool) || !node.mayBeIn(pool)) throw error
-      const passed = await passedClient(node, pool, namespace.slice(pool.length + 1), init)
+      const passed = await (await import('./passed-client.js')).passedClient(node, pool, namespace.slice(pool.length + 1), init)
       if (passed !== undefined) return passed
       isHosted = false
       return await (await import('./reach-pool.js')).clientInPool(node, namespace, init, error)

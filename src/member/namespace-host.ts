@@ -11,8 +11,7 @@ import { Access } from '../access/access.js'
 import { editAsLeader } from './leader/leader-edits.js'
 import { Merger } from '../recovery/merge/merger.js'
 import { isOfPool, noteOutdatedChoice, storageOfChosenGroup } from './membership/chosen-group.js'
-import { checkNotDeleted, restBeforeOpening, waitOutRest } from './membership/deleted-name.js'
-import { longestLease } from '../base/name-rest.js'
+import { checkNotDeleted, restBeforeOpening, restOfDeleted, waitOutRest } from './membership/deleted-name.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
@@ -67,7 +66,7 @@ import type { ResolvedJoinOptions } from '../api/options.js'
 import type { GuestClient, NodeContext } from './context/node-context.js'
 import type { GroupHandle } from '../engine/index.js'
 import type { MemberId } from '../raft/types.js'
-import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../storage/index.js'
+import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, Rest, SetAside } from '../storage/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { ClusterHost } from './cluster-host.js'
 
@@ -121,8 +120,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   isMachineUsed = false
   /** Whether `join` has succeeded. */
   #isJoined = false
-  /** Longest ttl of the leases when the group was deleted, in ms. */
-  #leaseMs = 0
+  #ending: Promise<void> | undefined
+  #rest: Rest | undefined
   #isMachineClosed = false
   isWanted = false
   /** The guest clients by cluster id. The client of a former group stays open, because it may still have calls. */
@@ -377,7 +376,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       const storage = await this.#loadStorage(store, options)
       await this.#nextStep()
       if (this.machineCalls !== undefined) await checkOwnState(this.machineCalls.machine, storage, store)
-      const [recovery, restMs] = [await readRecoveryMark(storage), await restBeforeOpening(this.namespace, this.options, this.node)]
+      const [recovery, restMs] = [await readRecoveryMark(storage), await restBeforeOpening(storage, this.options, this.node)]
       if (recovery === undefined && restMs === 0) await this.#resume(store, storage)
       return { storage, recovery, restMs }
     })
@@ -672,15 +671,17 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /**
    * Deletes the namespace. For the program, it resolves once this member is closed, and has the marker in the place of its data. A peer
-   * gets its response with the commit, and repeats the request by itself.
+   * does not wait for that, and repeats the request by itself.
    */
   async destroy (options: ProcedureOptions): Promise<void> {
     await inTurn(this.node, options, async limits => {
-      if (limits.origin !== undefined) return await this.admin.destroy(limits)
+      const isOwn = limits.origin === undefined
       const request = async (timeoutMs: number): Promise<void> => { await this.admin.destroy({ ...limits, timeoutMs }) }
-      await untilDeleted(request, this.node.clock, limits.timeoutMs)
+      await (isOwn ? untilDeleted(request, this.node.clock, limits.timeoutMs) : this.admin.destroy(limits))
+      // A member that has forwarded the request asks for the marker next.
       this.onDeleted()
-      await this.close()
+      await this.#ending
+      if (isOwn) await this.close()
     })
   }
 
@@ -690,11 +691,17 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** The deletion of the group is committed. Members that do not know that yet learn it from this node's marker, so the log may go. */
   onDeleted (): void {
-    const { member, log } = this
+    this.#ending ??= this.#endDeleted().catch((error: unknown) => { this.#fail(error as Error) })
+  }
+
+  async #endDeleted (): Promise<void> {
+    const { member, log, node: { clock, deletions } } = this
+    const leaseMs = member.isStopping ? 0 : await restOfDeleted(this, member.signal)
     // If the handle is closing already, the next `join` finds the deletion again.
     if (member.isStopping) return
     member.isDeleted = true
-    this.#leaseMs = longestLease(this.kv.state)
+    this.#rest = { at: clock.wall(), leaseMs }
+    deletions?.note(member.groupId as Uint8Array, this.#rest)
     logInfo(log, 'the namespace is deleted, and this node erases its data')
     this.membership?.announceDeletion()
     this.close().catch((error: unknown) => { log.error('%s is deleted, but its data is still on this node: %e', this.namespace, error) })
@@ -705,7 +712,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const clusterId = this.member.groupId as Uint8Array
     // First, because a node that has recorded the deletion never opens this group again.
     await this.#endBackupsOf(clusterId)
-    await this.node.deletions?.record(this.namespace, clusterId, { at: this.node.clock.wall(), leaseMs: this.#leaseMs })
+    await this.node.deletions?.record(this.namespace, clusterId, this.#rest)
     this.node.active.forget(this.namespace)
     await this.machineCalls?.reset()
   }

@@ -1,7 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { systemClock } from '../base/async/clock.js'
-import { closeDeleted } from '../member/membership/deleted-name.js'
+import { leasesOf } from '../member/membership/deleted-name.js'
 import { IDENTITY_KEYS } from '../addons/pool/identity.js'
 import { forgetKnownGroup } from '../mesh/peers/known-groups.js'
 import { prefixRange } from '../base/bytes.js'
@@ -36,7 +36,7 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
     random: Math.random,
     log,
     memory: store === undefined ? undefined : poolMemory(store, pool),
-    closeDeleted: async namespace => await closeDeleted(namespace, raft.parts.hosts.get(namespace), node),
+    leasesOf: async namespace => await leasesOf(namespace, raft.parts.hosts.get(namespace), node),
     discardData: async namespace => { await (await raft.release(namespace))?.discard(namespace) },
     directories: knownDirectories(node, pool, () => raft.isLocalOnly(pool)),
     setLocalOnly: isLocalOnly => { raft.setPoolLocalOnly(pool, isLocalOnly) },

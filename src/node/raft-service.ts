@@ -524,11 +524,13 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
 
   async dropData (namespace: string): Promise<void> {
     const deletions = await this.release(namespace)
-    if (deletions === undefined) return
     const { node } = this.#open()
-    const restMs = await deletions.restOf(namespace, node.clock.wall())
-    if (restMs === 0) return await deletions.drop(namespace)
-    await waitOutRest(namespace, restMs, node, deletions.stopping)
+    const restMs = await deletions?.restOf(namespace, node.clock.wall()) ?? 0
+    if (restMs === 0) return await deletions?.drop(namespace)
+    await waitOutRest(namespace, restMs, node, node.work.stopping).catch((cause: unknown) => {
+      if (!node.work.stopping.aborted) throw cause
+      throw new ClosedError(`The node stops, and keeps the marker of ${namespace}: call dropData again after its next start`, { cause })
+    })
     // The program may have joined the name meanwhile.
     await (await this.release(namespace))?.drop(namespace)
   }

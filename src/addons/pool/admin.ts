@@ -4,7 +4,7 @@ import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../../base
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { majority } from '../../raft/quorum.js'
 import { isTransient } from '../../base/failures.js'
-import { restNotice } from '../../base/name-rest.js'
+import { restNotice, UNKNOWN_LEASE_MS } from '../../base/name-rest.js'
 import { shell } from '../../base/shell.js'
 import { adoptionAlarms } from './adoption-alarms.js'
 import { BackupRequest } from './backup-request.js'
@@ -137,6 +137,8 @@ export class PoolAdmin {
     await this.init.whenServing?.(options)
     /** The group that this call deletes. Another caller may create the name again meanwhile. */
     let target: Placement | undefined
+    /** Also with `force`, the group gets a chance, because only its log says for certain which leases it has. */
+    let isGroupLate = false
     return await this.#persist(`${namespace} is not deleted yet`, options, async (signal, waitsFor) => {
       let found = await this.#directory.placement(name, { signal })
       if (found === undefined || found.value.state === 'deleted') return target !== undefined
@@ -145,15 +147,20 @@ export class PoolAdmin {
       if (target?.id !== undefined && id !== target.id && adopted?.replaced.includes(target.id) !== true) return true
       target = found.value
       // A group that is still being created is empty, because `open` returns no handle before it is ready.
-      const after: Placement = force || target.state === 'creating' || target.id === undefined
-        ? deleted(target)
+      const isEmpty = target.state === 'creating' || target.id === undefined
+      const isForced = force && isGroupLate && !isEmpty
+      if (isForced) await this.#directory.extendRest(name, UNKNOWN_LEASE_MS, { signal })
+      const after: Placement = isEmpty || isForced
+        ? { ...deleted(target), forced: isForced || undefined }
         : { ...target, state: 'deleting' }
       if (after.state !== target.state) found = await this.#directory.change(name, found, after, { signal })
       if (found === undefined) return undefined
+      if (isForced) await this.#whenLeft(name, found, signal)
       if (after.state === 'deleted') return true
       waitsFor('its group does not respond. The deletion goes on when it does. If its majority is lost for good, ' +
         'delete it with force (--force, or force=true)')
       await this.#until(name, found, ({ state }) => state !== 'deleting', signal)
+      isGroupLate = true
       return undefined
     })
   }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { UNKNOWN_LEASE_MS } from '../../base/name-rest.js'
 import type { PoolBackupOrigin, PoolNamespaceSettings } from '../../api/api.js'
 
 /** The directory's record of a group that is to become the group of a name. It ends when the cluster id is replaced. */
@@ -41,9 +42,6 @@ export interface Adopted {
   /** True until the first scheduled backup, before which the earlier group counts as current. Absent if none is awaited. */
   readonly awaitsBackup?: boolean | undefined
 }
-
-/** Missing members may have granted leases that no survivor knows. They are taken to have the default ttl, in ms. */
-const UNKNOWN_LEASE_MS = 10_000
 
 export const hashOfTicket = (ticket: string): string => createHash('sha256').update(ticket).digest('hex')
 

@@ -63,8 +63,8 @@ export class Copy {
   #readyId: string | undefined
   #joinedAt = 0
   #reachedAt = -Infinity
-  /** When the leases of a deleted group end. A step that is repeated finds that group closed. */
-  #leasesEndAt = -Infinity
+  /** Longest lease of a deleted group until it is reported, in ms. A step that is repeated finds that group closed. */
+  #leaseMs = 0
 
   constructor (private readonly init: CopyInit, readonly name: string) {
     this.#namespace = init.directory.namespaceOf(name)
@@ -294,7 +294,7 @@ export class Copy {
     }
     // The data of any other group of this name is empty, or was deleted by the user.
     if (placement.id !== undefined && !await this.#isDispensable(placement, signal)) return WAIT_MS
-    if (placement.id === undefined) await this.#reportLeases(signal)
+    if (placement.forced === true) await this.#reportLeases(signal)
     await this.close()
     await this.#remember(undefined)
     await discardData(this.#namespace)
@@ -302,17 +302,21 @@ export class Copy {
     return await this.#change(assigned, { ...placement, leaving: without(placement.leaving, [self]) }, signal)
   }
 
+  /** Only a node with the marker knows how long the name must rest. */
   async #markDeleted (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
-    await this.#reportLeases(signal)
+    const { leaseMs, isFinal } = await this.init.ports.leasesOf(this.#namespace)
+    if (!isFinal) return WAIT_MS
+    await this.init.directory.extendRest(this.name, leaseMs, { signal })
     return await this.#change(assigned, deleted(assigned.value), signal)
   }
 
-  /** Makes the name rest for the leases of the deleted group. Each node does that, because another one may have been behind. */
+  /** Closes a group that was deleted with force, and makes its name rest for the leases in this copy. */
   async #reportLeases (signal: AbortSignal): Promise<void> {
-    const { ports: { clock, closeDeleted }, directory } = this.init
-    const leaseMs = await closeDeleted(this.#namespace)
-    this.#leasesEndAt = Math.max(this.#leasesEndAt, clock.now() + leaseMs)
-    if (this.#leasesEndAt > clock.now()) await directory.extendRest(this.name, this.#leasesEndAt - clock.now(), { signal })
+    const { ports: { leasesOf }, directory } = this.init
+    this.#leaseMs = Math.max(this.#leaseMs, (await leasesOf(this.#namespace)).leaseMs)
+    await this.close()
+    await directory.extendRest(this.name, this.#leaseMs, { signal })
+    this.#leaseMs = 0
   }
 
   /** Asks the group itself whether all wished nodes vote, and this one is no member. */

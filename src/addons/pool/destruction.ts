@@ -1,12 +1,14 @@
 import { isError, MembershipError } from '../../errors.js'
-import { nameIn, PLACEMENTS, SETTINGS } from './directory.js'
+import { nameIn, PLACEMENTS, RESTS, SETTINGS } from './directory.js'
+import { durationText } from '../../base/duration-text.js'
 import { shell } from '../../base/shell.js'
 import type { Placement, Settings } from './directory.js'
 import type { KeyValue, Row } from '../../api/api.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /**
- * Refuses to destroy a namespace that is the directory of a pool with names. It goes by the rows, because any node may host a directory.
+ * Refuses to destroy a namespace that is the directory of a pool with names, also resting ones. It goes by the rows, because any node may
+ * host a directory.
  *
  * A name whose creation begins after this check cannot get ready before the destruction, because that takes further writes here.
  *
@@ -22,6 +24,10 @@ export async function checkNoPoolNames (kv: KeyValue, options: AbortOptions & { 
     throw new MembershipError(`${pool} was not destroyed: it is the directory of a pool that still has namespaces, such as ` +
       `"${nameIn(row.key, PLACEMENTS)}". Delete them first: ` + shell`"raftmesh pool ls ${pool}" lists them`)
   }
+  const rest = (await kv.scan({ prefix: RESTS, limit: 1, keysOnly: true, ttls: true, ...options })).rows.at(0)
+  if (rest === undefined) return
+  throw new MembershipError(`${kv.namespace} was not destroyed: its deleted namespace "${nameIn(rest.key, RESTS)}" had leases, and only ` +
+    `the directory keeps a lock from getting a second holder. Try again in ${durationText(Math.max(1_000, rest.ttl ?? 0))}`)
 }
 
 /** Returns no fields for a value that is no JSON object. A program may use these keys for its own values in a namespace that is no pool. */

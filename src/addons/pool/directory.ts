@@ -15,7 +15,7 @@ export const PLACEMENTS = 'pool/ns/'
 export const NODES = 'pool/node/'
 export const PRESENCE = 'pool/up/'
 /** Prefix of the deleted names that rest. Each key expires with the longest lease of the deleted group. */
-const RESTS = 'pool/rest/'
+export const RESTS = 'pool/rest/'
 /** Prefix of the rows of workers. */
 export const WORK = 'work/'
 /** Name of the election of the planner. */
@@ -50,6 +50,8 @@ export interface Placement {
   readonly keepers?: readonly string[] | undefined
   /** Cluster ids of the groups whose backups a name without a group waits for. A deletion marks them. */
   readonly reservedFor?: readonly string[] | undefined
+  /** The group has not committed its deletion. So each node reports the leases in its own copy before it leaves. */
+  readonly forced?: true | undefined
 }
 
 /** Returns the adoption that is under way. A deletion ends it. */

@@ -4,6 +4,7 @@ import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Scheduler } from '../../scheduling/scheduler.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { KnownLeases } from '../../base/name-rest.js'
 import type { Log } from '../../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -45,8 +46,7 @@ export interface PoolPorts {
   readonly log: Log
   /** Undefined on a node without a data directory. */
   readonly memory: PoolMemory | undefined
-  /** Closes a namespace that is deleted, and returns how long its leases may still last, in ms. */
-  readonly closeDeleted: (namespace: string) => Promise<number>
+  readonly leasesOf: (namespace: string) => Promise<KnownLeases>
   /** Closes a namespace, and resolves when its data on this node can never be opened again. It is erased in the background. */
   readonly discardData: (namespace: string) => Promise<void>
   readonly directories: KnownDirectories

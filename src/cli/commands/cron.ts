@@ -219,6 +219,8 @@ export const runJob: Handler = async (client, parsed, { signal, output }) => {
   if (signal.aborted) leave()
   output.err(`raftmesh: subscribed to ${name}`)
   await subscription.closed
+  // A subscription also ends with its namespace. Any call then fails with the reason.
+  if (!signal.aborted) await client.barrier({ signal })
   return 0
 }
 

@@ -190,7 +190,7 @@ export const poolCommands = {
     summary: 'delete the namespace POOL/NAME with all its data; needs --yes',
     options: {
       yes: { type: 'boolean', help: 'confirm that the data is deleted for good' },
-      force: { type: 'boolean', help: 'let the nodes drop their copies without the group: for one that has lost its majority' },
+      force: { type: 'boolean', help: 'if the group does not respond, let the nodes drop their copies: stop its lock holders first' },
       ...reach
     },
     run: async (parsed, context) => {

@@ -3,6 +3,7 @@ import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrTarget
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, toJson, warningLine } from '../output.js'
+import { ignoreLeases, restOptions } from '../rest-options.js'
 import { stopped } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import { keyOption } from '../../api/protections.js'
@@ -19,10 +20,11 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
   const namespace = parsed.text('namespace')
   if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')
   checkNamespace(namespace)
-  const { restoreGroup } = await import('../../recovery/offline/restore.js')
+  const { restoreAfterRest } = await import('../../recovery/offline/restore.js')
   const { closing } = await import('../../backup/store/verify.js')
   const options = { dataDir, namespace, ...keyOption(await keyRing(parsed)), signal }
-  const restore: Restore = async source => await closing(source, async pieces => await restoreGroup(pieces, options))
+  const rest = restOptions(parsed, context)
+  const restore: Restore = async source => await closing(source, async pieces => await restoreAfterRest(pieces, options, rest))
   const { clusterId, header } = file === undefined
     ? await restoreStored(parsed.text('source') ?? namespace, restore, parsed, context)
     : await restore(await readBackupFile(file, parsed, context))
@@ -61,6 +63,7 @@ export const restoreCommands = {
     summary: 'make a new group from a backup file, or from a directory or bucket, on a node that is not running',
     options: {
       namespace: { type: 'string', short: 'n', value: 'NS', help: 'name of the new namespace (required)' },
+      ...ignoreLeases,
       ...backupChoice,
       source: { type: 'string', value: 'NS', help: 'with --from: namespace whose backup is restored (default: --namespace)' },
       ...stopped

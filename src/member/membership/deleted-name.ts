@@ -2,13 +2,20 @@ import { fromString } from 'uint8arrays/from-string'
 import { pause } from '../../base/async/signals.js'
 import { hex } from '../../base/bytes.js'
 import { longestLease, restNotice } from '../../base/name-rest.js'
-import { deletedError } from '../../requests/protocol/deletion.js'
+import { isDeleted } from '../../access/policy.js'
+import { MAX_LEASE_TTL } from '../../kv/commands/kv-types.js'
+import { peerIdOf } from '../../wire/index.js'
+import { REQUEST_MS } from './namespace-peers.js'
+import { deletedError, readMarker } from '../../requests/protocol/deletion.js'
 import { isOfPool } from './chosen-group.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { KnownLeases } from '../../base/name-rest.js'
+import type { GroupHandle } from '../../engine/index.js'
 import type { LocalKv } from '../../kv/local/local-kv.js'
 import type { Deletions, GroupStorage } from '../../storage/index.js'
 
+interface Host { readonly member: { readonly isDeleted: boolean }, readonly kv: Pick<LocalKv, 'state'>, close: () => Promise<void> }
 type Node = Pick<NodeContext, 'clock' | 'deletions' | 'warn'>
 
 /**
@@ -32,19 +39,54 @@ export async function checkNotDeleted (
   if (!isNew) throw deletedError(namespace)
 }
 
-/** Returns how long a `join` must wait for the leases of a deleted group, in ms. */
-export async function restBeforeOpening (namespace: string, options: ResolvedJoinOptions, { deletions, clock }: Node): Promise<number> {
-  // The founder of a chosen group has waited already, and a pool waits in its directory.
-  return options.clusterId !== undefined || isOfPool(options) ? 0 : await deletions?.restOf(namespace, clock.wall()) ?? 0
+/** A member of a group whose deletion is committed. */
+export interface DeletedMember {
+  readonly group: GroupHandle | undefined
+  readonly kv: Pick<LocalKv, 'state'>
+  readonly node: Pick<NodeContext, 'port'>
+  readonly peers: { members: () => string[] }
 }
 
-/** Closes a group, and returns how long its leases may still last, in ms. A group that a pool deletes with force has no marker. */
-export async function closeDeleted (
-  namespace: string, host: { readonly kv: LocalKv, close: () => Promise<void> } | undefined, { deletions, clock }: Node
-): Promise<number> {
-  const leaseMs = longestLease(host?.kv.state)
+/**
+ * Returns how long the name of a deleted group rests, in ms. A member's state has exactly the group's leases only once it has applied the
+ * deletion. One that has missed the commit asks the others. It goes by its own state if none of them knows.
+ */
+export async function restOfDeleted ({ group, kv: { state }, node: { port }, peers }: DeletedMember, signal: AbortSignal): Promise<number> {
+  if (group === undefined || state === undefined) return 0
+  const { committedConfiguration, committedConfigurationIndex } = group.status()
+  if (isDeleted(committedConfiguration.policy)) {
+    await whenApplied(group, committedConfigurationIndex)
+    return longestLease(state)
+  }
+  const { promise: first, resolve } = Promise.withResolvers<number>()
+  const all = Promise.allSettled(peers.members().map(async peer => {
+    const { restMs } = await readMarker(port, peerIdOf(peer), group.clusterId, { timeoutMs: REQUEST_MS, signal }) ?? {}
+    if (restMs !== undefined) resolve(Math.min(restMs, MAX_LEASE_TTL))
+  }))
+  return await Promise.race([first, all.then(() => longestLease(state))])
+}
+
+/** Also resolves if the group fails or closes. */
+async function whenApplied (group: GroupHandle, index: number): Promise<void> {
+  if (group.usage().appliedIndex >= index || group.failure !== undefined) return
+  await new Promise<void>(resolve => {
+    group.addEventListener('applied', ({ detail }) => { if (detail >= index) resolve() })
+    for (const type of ['failed', 'closed'] as const) group.addEventListener(type, () => { resolve() })
+  })
+}
+
+/** Returns how long a `join` must wait for the leases of a deleted group, in ms. */
+export async function restBeforeOpening (storage: GroupStorage, options: ResolvedJoinOptions, node: Node): Promise<number> {
+  // The founder of a stored or chosen group has waited already, and a pool waits in its directory.
+  if (storage.identity !== undefined || isOfPool(options)) return 0
+  return await node.deletions?.restOf(storage.namespace, node.clock.wall()) ?? 0
+}
+
+export async function leasesOf (namespace: string, host: Host | undefined, { deletions, clock }: Node): Promise<KnownLeases> {
+  if (host?.member.isDeleted === false) return { leaseMs: longestLease(host.kv.state), isFinal: false }
+  // The marker is stored at the end of the close.
   await host?.close()
-  return Math.max(leaseMs, await deletions?.restOf(namespace, clock.wall()) ?? 0)
+  return { leaseMs: await deletions?.restOf(namespace, clock.wall()) ?? 0, isFinal: await deletions?.hasName(namespace) === true }
 }
 
 /** @throws UnavailableError if the rest is too long to wait for */

@@ -1,9 +1,8 @@
-import { setTimeout as pause } from 'node:timers/promises'
 import { silentLog } from '../../base/log.js'
-import { restNotice } from '../../base/name-rest.js'
 import { forgetDirectory } from '../../node/pool-ports.js'
 import { Deletions } from '../../storage/index.js'
 import { openExistingStore } from './node-identity.js'
+import { waitOutStoredRest } from './stored-rest.js'
 import type { RestOptions } from '../../base/name-rest.js'
 
 /**
@@ -14,14 +13,8 @@ import type { RestOptions } from '../../base/name-rest.js'
 export async function dropStoredData (dataDir: string, namespace: string, options: RestOptions = {}): Promise<void> {
   const node = await openExistingStore(dataDir)
   try {
-    const deletions = new Deletions(node.store, silentLog)
-    const restMs = options.ignoresLeases === true ? 0 : await deletions.restOf(namespace, Date.now())
-    if (restMs > 0) {
-      const notice = restNotice(namespace, restMs, 'add --ignore-leases')
-      options.onWait?.(notice)
-      await pause(restMs, undefined, { signal: options.signal })
-    }
-    await deletions.drop(namespace)
+    await waitOutStoredRest(node.store, namespace, options)
+    await new Deletions(node.store, silentLog).drop(namespace)
     await forgetDirectory(node.store, namespace)
   } finally {
     await node.close()

@@ -8,10 +8,12 @@ import { foundFromBackup } from '../restore/from-backup.js'
 import { newIdentity } from '../restore/restored-group.js'
 import { diskSize, openGroupStorage, openNodeStore, RoomGuard } from '../../storage/index.js'
 import { identityOf } from './node-identity.js'
+import { waitOutStoredRest } from './stored-rest.js'
 import { checkProtections } from '../../api/protections.js'
 import { isWeak, weakKeyError } from '../../crypto/key-ring.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
 import type { JoinOptions } from '../../api/api.js'
+import type { RestOptions } from '../../base/name-rest.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { DiskRoom, NodeStore } from '../../storage/index.js'
 
@@ -37,6 +39,11 @@ export interface Restored { readonly clusterId: string, readonly header: BackupH
  * if the node has data of that namespace; StoreInUseError if the node is running; DiskFullError if the data does not fit the disk
  */
 export async function restoreGroup (source: AsyncIterable<Uint8Array>, options: RestoreOptions): Promise<Restored> {
+  return await restoreAfterRest(source, options, { signal: options.signal })
+}
+
+/** Like {@link restoreGroup}. `rest` says how to wait if the node has deleted a group of that name. */
+export async function restoreAfterRest (source: AsyncIterable<Uint8Array>, options: RestoreOptions, rest: RestOptions): Promise<Restored> {
   const { dataDir, namespace, signal } = options
   checkNamespace(namespace)
   checkProtections(options)
@@ -51,6 +58,7 @@ export async function restoreGroup (source: AsyncIterable<Uint8Array>, options: 
     if (storage.identity !== undefined) {
       throw new ConflictError(`${dataDir} has data of ${namespace} already: choose another namespace, or another data directory`)
     }
+    await waitOutStoredRest(store.store, namespace, rest)
     const identity = newIdentity()
     const guard = new RoomGuard(await roomOf(store), systemClock, () => new DiskFullError(
       `The disk of ${dataDir} has no room for the backup, and nothing was restored: free some space, or choose a larger disk`))

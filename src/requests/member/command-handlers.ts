@@ -71,7 +71,7 @@ type Field = Exclude<keyof Incoming,
 type Body<F extends Field> = NonNullable<Request[F]>
 
 /** The parts of this node that serve requests which are for no single namespace. */
-export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' |
+export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'clock' | 'deletions' |
   'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'returnedWrites' | 'self' | 'space'
 >
 
@@ -161,7 +161,8 @@ const NODE_ROUTES = {
   readDeletion: {
     right: anybody,
     serve: async ({ node, request: { clusterId } }) => {
-      return clusterId?.length === 32 && await node.deletions?.has(clusterId) === true ? { deleted: {} } : {}
+      const restMs = clusterId?.length === 32 ? await node.deletions?.restOfGroup(clusterId, node.clock.wall()) : undefined
+      return restMs === undefined ? {} : { deleted: { restMs } }
     }
   }
 } satisfies { readonly [F in Field]?: Route<NodeCall, Body<F>> }

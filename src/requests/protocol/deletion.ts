@@ -6,6 +6,7 @@ import { nodeRequest } from './requests.js'
 import { shell } from '../../base/shell.js'
 import type { CommandPort, SendOptions } from './requests.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** Maximum number of requests of one deletion whose outcome may be unknown. */
@@ -16,10 +17,10 @@ export const takenOverError = (): MembershipError => new MembershipError('The na
 
 /** Returns the refusal of every call on a deleted namespace. */
 export function deletedError (namespace: string): NamespaceDeletedError {
-  return new NamespaceDeletedError(`${namespace} was deleted, with all its data. To use the name again, call dropData('${namespace}') ` +
+  return new NamespaceDeletedError(`${namespace} was deleted with all its data, or its pool has restored or recovered it. In a pool, ` +
+    `open the name again. To use any other name again, call dropData('${namespace}') ` +
     shell`or run "raftmesh drop-data ${namespace}" on each of its nodes, and join it again. ` +
-    "Or join it with bootstrap.mode 'force' (--bootstrap-mode force) on one node, and with the new clusterId (--cluster) on the others. " +
-    'In a pool, just open the name again. There, this error also means that a restore or a recovery has replaced the group')
+    "Or join it with bootstrap.mode 'force' (--bootstrap-mode force) on one node, and with the new clusterId (--cluster) on the others")
 }
 
 /** Returns whether a peer that refuses a request with this error may have the marker of the group. */
@@ -32,12 +33,17 @@ export function mayHideDeletion (error: unknown): boolean {
  * namespace does not have its key any more. Resolves with false if the peer does not respond.
  */
 export async function hasMarker (port: CommandPort, peer: PeerId, clusterId: Uint8Array, options: SendOptions): Promise<boolean> {
-  const { timeoutMs, signal } = options
+  return await readMarker(port, peer, clusterId, options) !== undefined
+}
+
+/** Like {@link hasMarker}, but resolves with what the marker says. */
+export async function readMarker (
+  port: CommandPort, peer: PeerId, clusterId: Uint8Array, { timeoutMs, signal }: SendOptions
+): Promise<Response['deleted']> {
   try {
-    const request = nodeRequest(timeoutMs, { clusterId, readDeletion: {} })
-    return (await port.request(peer, request, { timeoutMs, signal })).deleted !== undefined
+    return (await port.request(peer, nodeRequest(timeoutMs, { clusterId, readDeletion: {} }), { timeoutMs, signal })).deleted
   } catch (error) {
-    if (error instanceof RaftMeshError) return false
+    if (error instanceof RaftMeshError) return undefined
     throw error
   }
 }

@@ -11,14 +11,19 @@ import type { OrderedStore, StoreOp } from '../types.js'
 
 const EMPTY = new Uint8Array(0)
 const ERASING = 'erasing'
-const MAX_DISCARDED = 4_096
+const MAX_RECENT = 4_096
 
 /** The time for which a deleted name rests. `at`: wall-clock time of the deletion. Both are in ms. */
-interface Rest { readonly at: number, readonly leaseMs: number }
+export interface Rest { readonly at: number, readonly leaseMs: number }
+
+const NO_REST: Rest = { at: 0, leaseMs: 0 }
+const decodeRest = (value: Uint8Array): Rest => value.length === 0 ? NO_REST : JSON.parse(new TextDecoder().decode(value)) as Rest
+/** A clock that was set back makes no rest longer than its leases. */
+const timeLeft = ({ at, leaseMs }: Rest, now: number): number => Math.max(0, Math.ceil(leaseMs - Math.max(0, now - at)))
 
 /**
- * The marker of a deleted group has two keys: one to find it by its namespace, and one to find it by its cluster id. If the group had
- * leases, the value of the first is its {@link Rest} in JSON. All other values are empty.
+ * The marker of a deleted group has two keys: one to find it by its namespace, and one to find it by its cluster id. Their value is the
+ * {@link Rest} in JSON, or empty if there is none.
  */
 const byName = (namespace: string): Uint8Array => nodeKey(`deleted${namespace}\0`)
 const byId = (clusterId: Uint8Array): Uint8Array => nodeKey(`deleted-id/${hex(clusterId)}`)
@@ -37,8 +42,8 @@ export class Deletions {
   /** The last change of each namespace's records of slots that is under way. These are short, and a namespace opens only between them. */
   readonly #edits = new Map<string, Promise<void>>()
   readonly #open = new Set<string>()
-  /** Cluster ids of the last markers that were discarded. Clients that hold locks learn of the deletion at their next renewal. */
-  readonly #discarded = new Set<string>()
+  /** The last deletions, by cluster id. Clients and members learn of them before the marker is durable, and after a pool has dropped it. */
+  readonly #recent = new Map<string, Rest>()
   /** Erasures take turns, so that many deletions leave the disk to the other groups. */
   readonly #turns = new TaskLimit(1)
   readonly #stopping = new AbortController()
@@ -49,9 +54,6 @@ export class Deletions {
     setMaxListeners(0, this.#stopping.signal)
   }
 
-  /** Aborts when the node stops. */
-  get stopping (): AbortSignal { return this.#stopping.signal }
-
   /** Continues the erasures that a stop or a crash has interrupted. */
   async start (): Promise<void> { await (this.#started = this.#resume()) }
 
@@ -61,31 +63,38 @@ export class Deletions {
   }
 
   /** Returns whether this node has the marker of this group. */
-  async has (clusterId: Uint8Array): Promise<boolean> {
-    return await this.store.get(byId(clusterId)) !== undefined || this.#discarded.has(hex(clusterId))
+  async has (clusterId: Uint8Array): Promise<boolean> { return await this.restOfGroup(clusterId, 0) !== undefined }
+
+  /** Returns how long the name of a group still rests, in ms, or undefined without its marker. `now`: wall-clock time. */
+  async restOfGroup (clusterId: Uint8Array, now: number): Promise<number | undefined> {
+    const stored = await this.store.get(byId(clusterId))
+    const rest = stored === undefined ? this.#recent.get(hex(clusterId)) : decodeRest(stored)
+    return rest === undefined ? undefined : timeLeft(rest, now)
   }
 
   /** Returns whether this node has the marker of any group with this name. */
   async hasName (namespace: string): Promise<boolean> { return await firstKey(this.store, prefixRange(byName(namespace))) !== undefined }
 
-  /** Returns how long a name still rests, in ms. `now`: wall-clock time. A clock that was set back makes no rest longer than its leases. */
+  /** Returns how long a name still rests, in ms. */
   async restOf (namespace: string, now: number): Promise<number> {
     let leftMs = 0
     for await (const page of this.store.range(prefixRange(byName(namespace)))) {
-      for (const [, value] of page.filter(([, { length }]) => length > 0)) {
-        const { at, leaseMs } = JSON.parse(new TextDecoder().decode(value)) as Rest
-        leftMs = Math.max(leftMs, leaseMs - Math.max(0, now - at))
-      }
+      for (const [, value] of page) leftMs = Math.max(leftMs, timeLeft(decodeRest(value), now))
     }
     return leftMs
   }
 
+  /** Call it as soon as a group is known to be deleted, and {@link record} when it is closed. */
+  note (clusterId: Uint8Array, rest: Rest): void {
+    const [oldest] = this.#recent.set(hex(clusterId), rest).keys()
+    if (this.#recent.size > MAX_RECENT) this.#recent.delete(oldest)
+  }
+
   /** Replaces the data of a deleted group by its marker. Resolves when that is durable. The data is erased in the background. */
-  async record (namespace: string, clusterId: Uint8Array, rest?: Rest): Promise<void> {
-    const value = rest === undefined || rest.leaseMs === 0 ? EMPTY : Buffer.from(JSON.stringify(rest))
-    const marker: StoreOp[] = [
-      { type: 'put', key: concat(byName(namespace), clusterId), value }, { type: 'put', key: byId(clusterId), value: EMPTY }
-    ]
+  async record (namespace: string, clusterId: Uint8Array, rest = NO_REST): Promise<void> {
+    const keys = [concat(byName(namespace), clusterId), byId(clusterId)]
+    const value = rest.leaseMs === 0 ? EMPTY : Buffer.from(JSON.stringify(rest))
+    const marker = keys.map((key): StoreOp => ({ type: 'put', key, value }))
     await enqueue(this.#edits, namespace, async () => { await this.#abandon(namespace, marker) })
     this.#eraseLater(namespace)
   }
@@ -97,7 +106,7 @@ export class Deletions {
 
   /** Like {@link drop}, but resolves as soon as the data can never be opened again. It is erased in the background. */
   async discard (namespace: string): Promise<void> {
-    if (await this.#abandonAll(namespace, clusterId => { this.#noteDiscarded(hex(clusterId)) })) this.#eraseLater(namespace)
+    if (await this.#abandonAll(namespace)) this.#eraseLater(namespace)
   }
 
   /** Call it before a namespace is opened. Resolves when its current slot stays the same until {@link closed}. */
@@ -120,29 +129,20 @@ export class Deletions {
   }
 
   /** Takes all data of a namespace out of use, and removes its markers. Returns whether there is anything to erase. */
-  async #abandonAll (namespace: string, onMarker?: (clusterId: Uint8Array) => void): Promise<boolean> {
+  async #abandonAll (namespace: string): Promise<boolean> {
     let hasData = false
     await enqueue(this.#edits, namespace, async () => {
       await this.#started
       const prefix = byName(namespace)
       const ops: StoreOp[] = []
       for await (const page of this.store.range({ ...prefixRange(prefix), keysOnly: true })) {
-        for (const [key] of page) {
-          const clusterId = key.subarray(prefix.length)
-          onMarker?.(clusterId)
-          ops.push({ type: 'del', key }, { type: 'del', key: byId(clusterId) })
-        }
+        for (const [key] of page) ops.push({ type: 'del', key }, { type: 'del', key: byId(key.subarray(prefix.length)) })
       }
       hasData = !await this.#hasNothing(namespace)
       if (hasData) await this.#abandon(namespace, ops)
       else if (ops.length > 0) await this.store.batch(ops, { sync: true })
     })
     return hasData
-  }
-
-  #noteDiscarded (clusterId: string): void {
-    const [oldest] = this.#discarded.add(clusterId)
-    if (this.#discarded.size > MAX_DISCARDED) this.#discarded.delete(oldest)
   }
 
   async #resume (): Promise<void> {

@@ -28,6 +28,7 @@ function directoryWith (
   return Object.assign(directory, {
     read: async () => ({ value: { replicas: 1 }, revision: 1 }),
     readAll: async (prefix: keyof typeof rows) => new Map([['a', { value: rows[prefix], revision: 1 }]]),
+    restOf: async () => 0,
     placement: async () => placement === undefined ? undefined : { value: placement, revision: 1 },
     change: async (...args: Parameters<Directory['change']>) => {
       const [,, after] = args
@@ -48,13 +49,19 @@ function restorerOf (directory: Directory, clock = new ManualClock()): PoolResto
   } as unknown as RestorerInit)
 }
 
-/** Deletes `anna` with force. The admin makes a `Directory` of its own, so its calls are passed on to this one. */
+/** Deletes `anna`. The admin makes a `Directory` of its own, so its calls are passed on to this one. */
 async function deleteFrom (directory: Directory): Promise<boolean> {
   vi.spyOn(Directory.prototype, 'placement').mockImplementation(directory.placement)
   vi.spyOn(Directory.prototype, 'change').mockImplementation(directory.change)
   try {
-    const init = { directory: directory.kv as PoolAdminInit['directory'], clock: new ManualClock(), random: () => 0 }
-    return await new PoolAdmin(init).delete('anna', { force: true })
+    // The group's leader carries out the deletion while the admin watches.
+    const watch = async (): Promise<object> => {
+      const before = await directory.placement('anna', {})
+      if (before !== undefined) await directory.change('anna', before, deleted(before.value), {})
+      return { * [Symbol.iterator] () { yield {} }, async [Symbol.asyncDispose] () {} }
+    }
+    const init = { directory: Object.assign(directory.kv, { watch }) as unknown as PoolAdminInit['directory'], clock: new ManualClock(), random: () => 0 }
+    return await new PoolAdmin(init).delete('anna')
   } finally {
     vi.restoreAllMocks()
   }

@@ -18,8 +18,6 @@ import type { PoolPorts } from '../ports.js'
 import type { Client } from '../../../api/api.js'
 
 const POLL_MS = 100
-/** Longest wait for the nodes of a deleted group, in ms. */
-const LEAVE_MS = 5_000
 /** A node founds and copies at least this many bytes of a backup in a ms. */
 const SLOWEST_BYTES_PER_MS = 500
 
@@ -102,7 +100,7 @@ export class Adopter {
   ): Promise<Begun | undefined> {
     const { adoption: { newId }, clock } = this.init
     const [id, ticket] = [newId() + newId() + newId() + newId(), newId() + newId()]
-    const leaseMs = await this.#restOf(name)
+    const leaseMs = await this.#retried(async () => await this.init.directory.restOf(name, this.options))
     const after = await this.#update(name, before => {
       if (before?.adoption?.id === id || !accepts(before)) return undefined
       if (before?.state === 'creating' || before?.state === 'deleting') {
@@ -210,17 +208,6 @@ export class Adopter {
       if (isFirst) onWait()
       await pause(clock, POLL_MS, this.options.signal)
     }
-  }
-
-  /** Returns how long a name without a group rests, in ms. The nodes of a deleted group report its leases before they leave. */
-  async #restOf (name: string): Promise<number> {
-    const { clock, directory } = this.init
-    for (const endsAt = clock.now() + LEAVE_MS; clock.now() < endsAt; await pause(clock, POLL_MS, this.options.signal)) {
-      const { id, leaving = [] } = (await this.placement(name))?.value ?? {}
-      if (id !== undefined) return 0
-      if (!leaving.some(peer => this.nodes.presence.has(peer))) break
-    }
-    return await this.#retried(async () => await directory.restOf(name, this.options))
   }
 
   /** Returns the nodes that must stop their copies, or undefined if the group can close its log. */

@@ -7531,10 +7531,15 @@ export namespace Destroy {
   }
 }
 
-export interface Deleted {}
+export interface Deleted {
+  restMs?: number
+}
 
 export namespace Deleted {
   export function write (obj: Partial<Deleted>, w: FrameWriter): void {
+    if (obj.restMs != null) {
+      w.varint(8, obj.restMs >>> 0)
+    }
   }
 
   export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Deleted>['limits']): Deleted {
@@ -7542,6 +7547,10 @@ export namespace Deleted {
 
     while (reader.pos < end) {
       switch (reader.next(end)) {
+        case 1: {
+          obj.restMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
       }
     }
 

@@ -1,7 +1,7 @@
 import { findingClient } from '../finding-client.js'
 import { resolveJoinOptions } from '../../../../src/api/options.js'
 import { InvalidArgumentError } from '../../../../src/errors.js'
-import { closeDeleted } from '../../../../src/member/membership/deleted-name.js'
+import { leasesOf } from '../../../../src/member/membership/deleted-name.js'
 import { NamespaceHost } from '../../../../src/member/namespace-host.js'
 import { NodeAdoptionPorts } from '../../../../src/node/adoption-ports.js'
 import { knownDirectories } from '../../../../src/node/pools/known-directories.js'
@@ -58,10 +58,7 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
   return {
     raft: { join, client, get failure () { return context.engine?.failure } },
     adoption: new NodeAdoptionPorts(() => ({ node: context, hosts }), pool),
-    closeDeleted: async namespace => {
-      await whileAlive()
-      return await closeDeleted(namespace, hosts.get(namespace), context)
-    },
+    leasesOf: async namespace => await leasesOf(namespace, hosts.get(namespace), context),
     discardData,
     self: node.peer,
     nodeName: node.name,
