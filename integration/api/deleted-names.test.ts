@@ -1,13 +1,15 @@
 import { Readable } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, it } from 'vitest'
+import { afterAll, beforeAll, describe, it, vi } from 'vitest'
 import { NamespaceDeletedError } from '../../src/index.js'
+import { CommandStreams } from '../../src/mesh/command-port.js'
 import { testMesh } from '../../src/testing/index.js'
+import { RequestLostError } from '../../src/wire/index.js'
 import { POOL, PoolNodes } from '../../test/support/pool-nodes.js'
 import type { Client, Cluster } from '../../src/index.js'
 import type { TestMesh } from '../../src/testing/index.js'
 
-const RESTS = /was deleted while it had leases.*can be used again in (59 min|1 h).*--ignore-leases/
+const RESTS = /was deleted, and holders.*rests for another (59 min|1 h).*--ignore-leases/
 const TTL = 4_000
 
 /** Grants a lease whose holder reaches nobody from then on. Returns the time until which the holder relies on it. */
@@ -100,10 +102,10 @@ it.concurrent('a tenant without a majority rests for the leases in the copy that
   for (const each of [...nodes.running.values()]) if (each.peer !== peer && copies.includes(each.peer)) await nodes.stop(each.name)
   await pool.delete('anna', { force: true })
   await expect(pool.open('anna')).rejects.toThrow(RESTS)
-  await expect(node.raft.joined(POOL)?.destroy()).rejects.toThrow(/"anna" had leases.*Try again in (59 min|1 h)/)
+  await expect(node.raft.joined(POOL)?.destroy()).rejects.toThrow(/"anna" rests.*Try again in (59 min|1 h).*--ignore-leases/)
 })
 
-it.concurrent.for([true, false])('a member that was away takes the rest from the others, with a lease: %s', async (isHeld, { expect }) => {
+it.for([true, false])('a member that was away takes the rest from the others, with a lease: %s', async (isHeld, { expect, onTestFinished }) => {
   await using mesh = await testMesh({ nodes: 3 })
   const namespace = '/raft/away'
   const [a, , c] = await mesh.join(namespace)
@@ -115,9 +117,19 @@ it.concurrent.for([true, false])('a member that was away takes the rest from the
   await (lease === undefined ? a.leases.grant({ ttl: '1h' }) : a.leases.revoke(lease.id))
   await a.destroy()
 
+  // Its first question to each member is lost.
+  const { request: send } = CommandStreams.prototype
+  const request = vi.spyOn(CommandStreams.prototype, 'request')
+  onTestFinished(() => { request.mockRestore() })
+  let questions = 0
+  request.mockImplementation(async function (this: CommandStreams, peer, body, options) {
+    if (body.readDeletion !== undefined && ++questions <= 2) throw new RequestLostError('The connection was reset', true)
+    return await send.call(this, peer, body, options)
+  })
   const { node } = mesh.at(2)
   const back = await node.join(namespace, { preset: 'local' })
   await new Promise(resolve => { back.addEventListener('deleted', resolve) })
+  expect(questions).toBeGreaterThan(2)
   const dropping = node.raft.dropData(namespace)
   await (isHeld ? expect(dropping).rejects.toThrow(RESTS) : expect(dropping).resolves.toBeUndefined())
 })

@@ -43,8 +43,8 @@ export function restNotice (
   namespace: string, leftMs: number,
   override = shell`stop this node, and run "raftmesh drop-data ${namespace} --yes --ignore-leases" on it`
 ): string {
-  const notice = `${namespace} was deleted while it had leases, such as those of locks. Their holders may not know that yet, so the ` +
-    `name can be used again in ${durationText(Math.max(1_000, leftMs))}`
+  const notice = `${namespace} was deleted, and holders of its locks or other leases may not know that yet. So its name rests for ` +
+    `another ${durationText(Math.max(1_000, leftMs))}`
   if (leftMs <= MAX_WAIT_MS) return notice
   throw new UnavailableError(`${notice}. Try again then, or use another name. If all holders have stopped, ${override}`)
 }

@@ -691,7 +691,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** The deletion of the group is committed. Members that do not know that yet learn it from this node's marker, so the log may go. */
   onDeleted (): void {
-    this.#ending ??= this.#endDeleted().catch((error: unknown) => { this.#fail(error as Error) })
+    this.#ending ??= this.#endDeleted().catch((error: Error) => { if (!this.member.isStopping) this.#fail(error) })
   }
 
   async #endDeleted (): Promise<void> {

@@ -17,17 +17,19 @@ import type { AbortOptions } from '../../base/async/signals.js'
 export async function checkNoPoolNames (kv: KeyValue, options: AbortOptions & { consistency?: 'linearizable' | 'stale' }): Promise<void> {
   const { row: settings } = await kv.read(SETTINGS, options)
   if (settings === undefined || typeof fieldsOf<Settings>(settings).replicas !== 'number') return
+  const pool = kv.namespace
   for await (const row of kv.rows({ prefix: PLACEMENTS, ...options })) {
     const { state, nodes } = fieldsOf<Placement>(row)
     if (state === 'deleted' || !Array.isArray(nodes)) continue
-    const pool = kv.namespace
     throw new MembershipError(`${pool} was not destroyed: it is the directory of a pool that still has namespaces, such as ` +
       `"${nameIn(row.key, PLACEMENTS)}". Delete them first: ` + shell`"raftmesh pool ls ${pool}" lists them`)
   }
   const rest = (await kv.scan({ prefix: RESTS, limit: 1, keysOnly: true, ttls: true, ...options })).rows.at(0)
   if (rest === undefined) return
-  throw new MembershipError(`${kv.namespace} was not destroyed: its deleted namespace "${nameIn(rest.key, RESTS)}" had leases, and only ` +
-    `the directory keeps a lock from getting a second holder. Try again in ${durationText(Math.max(1_000, rest.ttl ?? 0))}`)
+  const name = nameIn(rest.key, RESTS)
+  throw new MembershipError(`${pool} was not destroyed: the deleted name "${name}" rests until its leases have run out. ` +
+    `Try again in ${durationText(Math.max(1_000, rest.ttl ?? 0))}. If all their holders have stopped, ` +
+    shell`run "raftmesh pool create ${pool} ${name} --ignore-leases", and delete the name again`)
 }
 
 /** Returns no fields for a value that is no JSON object. A program may use these keys for its own values in a namespace that is no pool. */

@@ -1,7 +1,7 @@
 import { fromString } from 'uint8arrays/from-string'
 import { pause } from '../../base/async/signals.js'
 import { hex } from '../../base/bytes.js'
-import { longestLease, restNotice } from '../../base/name-rest.js'
+import { longestLease, restNotice, UNKNOWN_LEASE_MS } from '../../base/name-rest.js'
 import { isDeleted } from '../../access/policy.js'
 import { MAX_LEASE_TTL } from '../../kv/commands/kv-types.js'
 import { peerIdOf } from '../../wire/index.js'
@@ -14,8 +14,12 @@ import type { KnownLeases } from '../../base/name-rest.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { LocalKv } from '../../kv/local/local-kv.js'
 import type { Deletions, GroupStorage } from '../../storage/index.js'
+import type { Response } from '../../wire/index.js'
+
+const RETRY_MS = 250
 
 interface Host { readonly member: { readonly isDeleted: boolean }, readonly kv: Pick<LocalKv, 'state'>, close: () => Promise<void> }
+type Marker = Response['deleted']
 type Node = Pick<NodeContext, 'clock' | 'deletions' | 'warn'>
 
 /**
@@ -43,27 +47,39 @@ export async function checkNotDeleted (
 export interface DeletedMember {
   readonly group: GroupHandle | undefined
   readonly kv: Pick<LocalKv, 'state'>
-  readonly node: Pick<NodeContext, 'port'>
+  readonly node: Pick<NodeContext, 'clock' | 'port'>
   readonly peers: { members: () => string[] }
 }
 
 /**
  * Returns how long the name of a deleted group rests, in ms. A member's state has exactly the group's leases only once it has applied the
- * deletion. One that has missed the commit asks the others. It goes by its own state if none of them knows.
+ * deletion. One that has missed the commit asks the others. It goes by its own state if none of them responds.
  */
-export async function restOfDeleted ({ group, kv: { state }, node: { port }, peers }: DeletedMember, signal: AbortSignal): Promise<number> {
+export async function restOfDeleted (member: DeletedMember, signal: AbortSignal): Promise<number> {
+  const { group, kv: { state }, node: { clock } } = member
   if (group === undefined || state === undefined) return 0
   const { committedConfiguration, committedConfigurationIndex } = group.status()
   if (isDeleted(committedConfiguration.policy)) {
     await whenApplied(group, committedConfigurationIndex)
     return longestLease(state)
   }
-  const { promise: first, resolve } = Promise.withResolvers<number>()
-  const all = Promise.allSettled(peers.members().map(async peer => {
-    const { restMs } = await readMarker(port, peerIdOf(peer), group.clusterId, { timeoutMs: REQUEST_MS, signal }) ?? {}
-    if (restMs !== undefined) resolve(Math.min(restMs, MAX_LEASE_TTL))
+  // After a pause of this process, the news may be the last thing on a connection that is lost.
+  for (const endsAt = clock.now() + REQUEST_MS; clock.now() < endsAt; await pause(clock, RETRY_MS, signal)) {
+    const marker = await firstMarker(member, group.clusterId, signal)
+    // A marker of 0.7.0 has no time.
+    if (marker !== undefined) return Math.min(marker.restMs ?? longestLease(state), MAX_LEASE_TTL)
+  }
+  return Math.max(longestLease(state), UNKNOWN_LEASE_MS)
+}
+
+/** Resolves with the first marker that another member reports, or with undefined if none does. */
+async function firstMarker ({ node: { port }, peers }: DeletedMember, clusterId: Uint8Array, signal: AbortSignal): Promise<Marker> {
+  const { promise: first, resolve } = Promise.withResolvers<Marker>()
+  const all = Promise.all(peers.members().map(async peer => {
+    const marker = await readMarker(port, peerIdOf(peer), clusterId, { timeoutMs: REQUEST_MS, signal })
+    if (marker !== undefined) resolve(marker)
   }))
-  return await Promise.race([first, all.then(() => longestLease(state))])
+  return await Promise.race([first, all.then(() => undefined)])
 }
 
 /** Also resolves if the group fails or closes. */
