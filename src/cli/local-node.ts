@@ -12,7 +12,7 @@ import { RequestLostError, SocketStream } from '../wire/index.js'
 import { requestConnection } from '../requests/client/request-connection.js'
 import { commandLogger } from './logger.js'
 import { oneNodeClient } from './one-node-client.js'
-import { copyClient } from './passed-client.js'
+import { copyPort } from './passed-client.js'
 import { NotRunningError } from './reached-node.js'
 import { nodeRequest } from '../requests/protocol/requests.js'
 import type { Client } from '../api/api.js'
@@ -67,8 +67,8 @@ export class LocalNode implements ReachedNode, CommandPort {
     const { namespaces } = this
     if (!namespaces.includes(namespace)) throw new UnknownNamespaceError(notHosted(`The node on ${this.dataDir}`, namespace, namespaces))
     const pool = namespace.slice(0, namespace.lastIndexOf('/'))
-    if (this.mayBeIn(pool)) return copyClient(this.asOperator, pool, namespace.slice(pool.length + 1), init)
-    return oneNodeClient(this.asOperator, namespace, init)
+    const port = this.mayBeIn(pool) ? copyPort(this, pool, namespace.slice(pool.length + 1)) : this
+    return oneNodeClient({ ...this.asOperator, port }, namespace, init)
   }
 
   async guest ({ timeoutMs, signal }: ClientInit): Promise<InProcessNode> {

@@ -3,7 +3,7 @@ import { peerTimeout } from '../requests/protocol/requests.js'
 import { oneNodeClient } from './one-node-client.js'
 import type { Client } from '../api/api.js'
 import type { CommandPort } from '../requests/protocol/requests.js'
-import type { ClientInit, OneNode, ReachedNode } from './reached-node.js'
+import type { ClientInit, ReachedNode } from './reached-node.js'
 
 /**
  * Returns a client whose requests the node passes on with its own rights: to a name of its pool, or for the empty name, to the directory.
@@ -29,15 +29,17 @@ export async function passedClient (node: ReachedNode, pool: string, name: strin
   return oneNodeClient({ ...direct, port }, namespace, init)
 }
 
-/** Returns a client for a name of which the node has a copy. The node passes its requests on once that copy has moved or is deleted. */
-export function copyClient (direct: OneNode, pool: string, name: string, init: ClientInit): Client {
-  const passing = passingPort(direct.port, pool, name)
-  const request: CommandPort['request'] = async (...call) => await direct.port.request(...call).catch(async (refusal: unknown) => {
+/** Returns the port for a name of which the node has a copy. The node passes the requests on once that copy has moved or is deleted. */
+export function copyPort (direct: CommandPort, pool: string, name: string): CommandPort {
+  const passing = passingPort(direct, pool, name)
+  const request: CommandPort['request'] = async (...call) => await direct.request(...call).catch(async (refusal: unknown) => {
     if (!(refusal instanceof UnknownNamespaceError || refusal instanceof ForeignClusterError)) throw refusal
-    // A name with a key of its own cannot be passed.
-    return await passing.request(...call).catch((error: unknown) => { throw error instanceof EncryptionKeyError ? refusal : error })
+    return await passing.request(...call).catch((error: unknown) => {
+      // The name has a key of its own, or is in no pool.
+      throw error instanceof EncryptionKeyError || error instanceof UnknownNamespaceError ? refusal : error
+    })
   })
-  return oneNodeClient({ ...direct, port: { request } }, `${pool}/${name}`, init)
+  return { request }
 }
 
 function passingPort (port: CommandPort, pool: string, name: string): CommandPort {
