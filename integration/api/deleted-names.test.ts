@@ -94,12 +94,12 @@ describe.concurrent('the name of a deleted tenant', () => {
 
 it.concurrent('a tenant without a majority rests for the leases in the copy that is left, and keeps its directory', async ({ expect }) => {
   await using nodes = await PoolNodes.start(['a', 'b', 'c', 'd', 'e'])
-  const { pool, node, peer } = nodes.get('a')
-  await (await pool.open('anna')).leases.grant({ ttl: '1h' })
+  await (await nodes.get('a').pool.open('anna')).leases.grant({ ttl: '1h' })
+  await nodes.settled()
+  const [{ pool, node }, ...others] = await nodes.hostsOf('anna')
   await node.raft.joined(`${POOL}/anna`)?.barrier()
   await expect.poll(() => node.raft.joined(POOL)?.members().filter(({ voter }) => voter).length, { timeout: 60_000 }).toBe(5)
-  const copies = (await pool.find('anna'))?.nodes ?? []
-  for (const each of [...nodes.running.values()]) if (each.peer !== peer && copies.includes(each.peer)) await nodes.stop(each.name)
+  await Promise.all(others.map(async ({ name }) => { await nodes.stop(name) }))
   await pool.delete('anna', { force: true })
   await expect(pool.open('anna')).rejects.toThrow(RESTS)
   await expect(node.raft.joined(POOL)?.destroy()).rejects.toThrow(/"anna" rests.*Try again in (59 min|1 h).*--ignore-leases/)

@@ -14,14 +14,15 @@ const HOLD = ['--', process.execPath, '-e', 'console.log("holds"); setInterval((
 
 it('a command keeps its lock when the copy leaves its node, and learns of a deletion', async () => {
   await using nodes = await PoolNodes.start(['a', 'b', 'c', 'd'])
-  const { pool, peer } = nodes.get('a')
+  const { pool } = nodes.get('a')
   const anna = await pool.open('anna')
-  expect((await pool.find('anna'))?.nodes).toContain(peer)
-  const { child } = await start(['lock', `${POOL}/anna`, 'job', '--ttl', '6s', '--grace', '0', '--data', nodes.dataDir('a'), ...HOLD], /holds/)
+  await nodes.settled()
+  const [{ name: host }] = await nodes.hostsOf('anna')
+  const { child } = await start(['lock', `${POOL}/anna`, 'job', '--ttl', '6s', '--grace', '0', '--data', nodes.dataDir(host), ...HOLD], /holds/)
   const [exited, errors] = [once(child, 'close'), child.stderr?.toArray()]
 
-  await pool.drain('a')
-  await pool.drained('a')
+  await pool.drain(host)
+  await pool.drained(host)
   await expect(anna.lock('job', { wait: '8s' })).rejects.toThrow('job')
   expect(child.exitCode).toBeNull()
 

@@ -36,6 +36,13 @@ export class PoolNodes implements AsyncDisposable {
 
   dataDir (name: string): string { return join(this.directory, name) }
 
+  /** Returns the running nodes that the pool has chosen for a name. */
+  async hostsOf (name: string): Promise<PoolNode[]> {
+    const running = [...this.running.values()]
+    const placement = await running[0].pool.find(name)
+    return running.filter(({ peer }) => placement?.nodes.includes(peer))
+  }
+
   /** Starts a new node, or one that was stopped. It opens the pool when `beforeOpening` has resolved. */
   async add (name: string, options?: PoolOptions, beforeOpening?: (node: RaftNode) => Promise<void>): Promise<PoolNode> {
     const node = await this.#create(name)
