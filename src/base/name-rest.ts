@@ -7,7 +7,7 @@ import { durationText } from './duration-text.js'
 import { shell } from './shell.js'
 import type { AbortOptions } from './async/signals.js'
 
-/** Members that cannot be asked may have granted leases. Those are taken to have the default ttl, in ms. */
+/** Assumed ttl of the leases that unreachable members may have granted, in ms. It is the default ttl. */
 export const UNKNOWN_LEASE_MS = 10_000
 /** Longest rest that a call waits for, in ms. A lease may last a day. */
 const MAX_WAIT_MS = 120_000
@@ -19,15 +19,15 @@ export interface RestOptions extends AbortOptions {
   readonly onWait?: ((notice: string) => void) | undefined
 }
 
-/** What a node knows of the leases of a namespace. */
+/** The remaining time of a namespace's leases, according to one node. */
 export interface KnownLeases {
-  /** How long they may last, in ms. */
+  /** Longest time that a lease may still last, in ms. */
   readonly leaseMs: number
-  /** The time comes from the marker of a deletion. Otherwise it comes from an open copy, which may be behind. */
+  /** True if the node has the marker of the deletion. False if it has only an open copy, which may be behind, or no data. */
   readonly isFinal: boolean
 }
 
-/** Returns the longest ttl of a group's leases, in ms. A state machine of a program has none. */
+/** Returns the longest ttl of a group's leases, in ms. `state` is undefined for a program's own state machine, which has none. */
 export function longestLease (state: { leases: () => ReadonlyMap<number, number> } | undefined): number {
   let longest = 0
   for (const ttl of state?.leases().values() ?? []) longest = Math.max(longest, ttl)

@@ -120,6 +120,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   isMachineUsed = false
   /** Whether `join` has succeeded. */
   #isJoined = false
+  /** Resolves once this member has learned the rest of its deleted group, and has begun to close. */
   #ending: Promise<void> | undefined
   #rest: Rest | undefined
   #isMachineClosed = false
@@ -381,7 +382,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       return { storage, recovery, restMs }
     })
     if (recovery === undefined && restMs === 0) return storage
-    // Between two turns, because these take seconds.
+    // These waits take seconds, so other namespaces get their turns meanwhile.
     using linked = new LinkedSignal([this.member.signal, options.signal])
     const [{ node }, { signal }] = [this, linked]
     await waitOutRest(this.namespace, restMs, node, signal)
@@ -678,7 +679,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       const isOwn = limits.origin === undefined
       const request = async (timeoutMs: number): Promise<void> => { await this.admin.destroy({ ...limits, timeoutMs }) }
       await (isOwn ? untilDeleted(request, this.node.clock, limits.timeoutMs) : this.admin.destroy(limits))
-      // A member that has forwarded the request asks for the marker next.
+      // Respond only once the rest is known. A member that has forwarded this request will ask for it.
       this.onDeleted()
       await this.#ending
       if (isOwn) await this.close()

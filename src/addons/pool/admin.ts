@@ -74,7 +74,7 @@ export class PoolAdmin {
       if (typeof result !== 'number') return result
       const notice = restNotice(`${pool}/${name}`, result, shell`run "raftmesh pool create ${pool} ${name} --ignore-leases"`)
       if (isFirst) options.onWait?.(notice)
-      // An operator may end the rest.
+      // Check again now and then, because an operator may end the rest early.
       await pause(this.init.clock, Math.min(result + RETRY_MS, FOUNDER_MS), options.signal)
     }
   }
@@ -137,7 +137,7 @@ export class PoolAdmin {
     await this.init.whenServing?.(options)
     /** The group that this call deletes. Another caller may create the name again meanwhile. */
     let target: Placement | undefined
-    /** Also with `force`, the group gets a chance, because only its log says for certain which leases it has. */
+    /** Whether this call has waited for the group. `force` applies only then, because only the group knows all its leases. */
     let isGroupLate = false
     return await this.#persist(`${namespace} is not deleted yet`, options, async (signal, waitsFor) => {
       let found = await this.#directory.placement(name, { signal })
@@ -241,8 +241,8 @@ export class PoolAdmin {
   }
 
   /**
-   * Waits until the nodes of a deleted group that respond have reported its leases, and are free for a new copy. Returns the placement as
-   * it is then, or after {@link FOUNDER_MS}.
+   * Waits until all reachable nodes have left a deleted group, for at most {@link FOUNDER_MS}. They have then reported its leases, and
+   * can take a new copy. Returns the newest placement.
    */
   async #whenLeft (name: string, from: Versioned<Placement>, signal: AbortSignal): Promise<Versioned<Placement> | undefined> {
     const { nodes: all } = await this.#readCandidates(signal)

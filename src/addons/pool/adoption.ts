@@ -19,7 +19,7 @@ export interface Adoption {
    * stay off.
    */
   readonly survivors?: readonly string[] | undefined
-  /** How the old group has ended, by peer: a report of its leader, or one of each survivor. `deleted` has the rest of a deleted name. */
+  /** How the old group has ended, by peer: a report of its leader, or one of each survivor. For a resting name, the key is `deleted`. */
   readonly ends?: Readonly<Record<string, End>> | undefined
   readonly maxLeaseWaitMs?: number | undefined
 }

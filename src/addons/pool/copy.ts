@@ -63,7 +63,7 @@ export class Copy {
   #readyId: string | undefined
   #joinedAt = 0
   #reachedAt = -Infinity
-  /** Longest lease of a deleted group until it is reported, in ms. A step that is repeated finds that group closed. */
+  /** Longest lease of a deleted group, in ms. It is kept until the report succeeds, because a retry finds the group closed. */
   #leaseMs = 0
 
   constructor (private readonly init: CopyInit, readonly name: string) {
@@ -302,7 +302,7 @@ export class Copy {
     return await this.#change(assigned, { ...placement, leaving: without(placement.leaving, [self]) }, signal)
   }
 
-  /** Only a node with the marker knows how long the name must rest. */
+  /** Records the rest and the deletion in the directory. A node without the marker waits, because it does not know the rest. */
   async #markDeleted (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
     const { leaseMs, isFinal } = await this.init.ports.leasesOf(this.#namespace)
     if (!isFinal) return WAIT_MS

@@ -46,6 +46,7 @@ export interface PoolPorts {
   readonly log: Log
   /** Undefined on a node without a data directory. */
   readonly memory: PoolMemory | undefined
+  /** Returns how long the leases of a namespace may last, according to this node. */
   readonly leasesOf: (namespace: string) => Promise<KnownLeases>
   /** Closes a namespace, and resolves when its data on this node can never be opened again. It is erased in the background. */
   readonly discardData: (namespace: string) => Promise<void>

@@ -52,8 +52,8 @@ export interface DeletedMember {
 }
 
 /**
- * Returns how long the name of a deleted group rests, in ms. A member's state has exactly the group's leases only once it has applied the
- * deletion. One that has missed the commit asks the others. It goes by its own state if none of them responds.
+ * Returns how long the name of a deleted group rests, in ms. A member first applies the deletion, because a lease may be granted just
+ * before it. A member that has missed the commit asks the others. If none responds, it uses its own state.
  */
 export async function restOfDeleted (member: DeletedMember, signal: AbortSignal): Promise<number> {
   const { group, kv: { state }, node: { clock } } = member
@@ -63,7 +63,7 @@ export async function restOfDeleted (member: DeletedMember, signal: AbortSignal)
     await whenApplied(group, committedConfigurationIndex)
     return longestLease(state)
   }
-  // After a pause of this process, the news may be the last thing on a connection that is lost.
+  // A process that was paused may read of the deletion from a connection that has closed since. Its first request then fails.
   for (const endsAt = clock.now() + REQUEST_MS; clock.now() < endsAt; await pause(clock, RETRY_MS, signal)) {
     const marker = await firstMarker(member, group.clusterId, signal)
     // A marker of 0.7.0 has no time.
@@ -82,7 +82,7 @@ async function firstMarker ({ node: { port }, peers }: DeletedMember, clusterId:
   return await Promise.race([first, all.then(() => undefined)])
 }
 
-/** Also resolves if the group fails or closes. */
+/** Resolves when the group has applied `index`, or has failed or closed. */
 async function whenApplied (group: GroupHandle, index: number): Promise<void> {
   if (group.usage().appliedIndex >= index || group.failure !== undefined) return
   await new Promise<void>(resolve => {
@@ -93,11 +93,12 @@ async function whenApplied (group: GroupHandle, index: number): Promise<void> {
 
 /** Returns how long a `join` must wait for the leases of a deleted group, in ms. */
 export async function restBeforeOpening (storage: GroupStorage, options: ResolvedJoinOptions, node: Node): Promise<number> {
-  // The founder of a stored or chosen group has waited already, and a pool waits in its directory.
+  // A node with an identity founds no group. A pool checks the rest in its directory instead.
   if (storage.identity !== undefined || isOfPool(options)) return 0
   return await node.deletions?.restOf(storage.namespace, node.clock.wall()) ?? 0
 }
 
+/** Returns how long the leases of a namespace may last. If its group is deleted, this first waits until the host has closed. */
 export async function leasesOf (namespace: string, host: Host | undefined, { deletions, clock }: Node): Promise<KnownLeases> {
   if (host?.member.isDeleted === false) return { leaseMs: longestLease(host.kv.state), isFinal: false }
   // The marker is stored at the end of the close.
@@ -105,7 +106,11 @@ export async function leasesOf (namespace: string, host: Host | undefined, { del
   return { leaseMs: await deletions?.restOf(namespace, clock.wall()) ?? 0, isFinal: await deletions?.hasName(namespace) === true }
 }
 
-/** @throws UnavailableError if the rest is too long to wait for */
+/**
+ * Warns of a rest, and waits until it is over.
+ *
+ * @throws UnavailableError if the rest is too long to wait for
+ */
 export async function waitOutRest (namespace: string, restMs: number, { clock, warn }: Node, signal: AbortSignal): Promise<void> {
   if (restMs === 0) return
   warn(restNotice(namespace, restMs), 'waiting')

@@ -18,7 +18,7 @@ export interface Rest { readonly at: number, readonly leaseMs: number }
 
 const NO_REST: Rest = { at: 0, leaseMs: 0 }
 const decodeRest = (value: Uint8Array): Rest => value.length === 0 ? NO_REST : JSON.parse(new TextDecoder().decode(value)) as Rest
-/** A clock that was set back makes no rest longer than its leases. */
+/** Returns the remaining time of a rest, in ms. It is at most `leaseMs`, even if the clock was set back. */
 const timeLeft = ({ at, leaseMs }: Rest, now: number): number => Math.max(0, Math.ceil(leaseMs - Math.max(0, now - at)))
 
 /**
@@ -42,7 +42,7 @@ export class Deletions {
   /** The last change of each namespace's records of slots that is under way. These are short, and a namespace opens only between them. */
   readonly #edits = new Map<string, Promise<void>>()
   readonly #open = new Set<string>()
-  /** The last deletions, by cluster id. Clients and members learn of them before the marker is durable, and after a pool has dropped it. */
+  /** Recent deletions, by cluster id. They stand in for a marker that is not stored yet, or that a pool has dropped. */
   readonly #recent = new Map<string, Rest>()
   /** Erasures take turns, so that many deletions leave the disk to the other groups. */
   readonly #turns = new TaskLimit(1)
@@ -84,7 +84,7 @@ export class Deletions {
     return leftMs
   }
 
-  /** Call it as soon as a group is known to be deleted, and {@link record} when it is closed. */
+  /** Remembers a deletion in memory, so that peers learn of it before {@link record} has stored the marker. */
   note (clusterId: Uint8Array, rest: Rest): void {
     const [oldest] = this.#recent.set(hex(clusterId), rest).keys()
     if (this.#recent.size > MAX_RECENT) this.#recent.delete(oldest)
