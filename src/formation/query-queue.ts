@@ -11,6 +11,11 @@ const RAMP_MS = 20
 /** Queries for which no caller waits may start this many at once, and then one in each interval. A query costs several ms of CPU time. */
 const BURST = 8
 const SPACING_MS = 250
+/**
+ * The part of the event loop's busy time that counts for that interval. The scheduler cannot pause a query, here or at the peers that
+ * respond. At a fixed rate, a busy node would give the queries the time that its calls need.
+ */
+const BUSY_PART = 1 / 8
 /** Interval between two queries for namespaces that have a group. With more than a few, each one has its turn less often. */
 const SETTLED_SPACING_MS = 5_000
 
@@ -35,13 +40,14 @@ export interface Query {
 
 /**
  * Starts the queries of all namespaces of a node. Those for which a caller waits are limited only by the number in flight and by the load
- * of the process. The others have a fixed rate.
+ * of the process. The others have a rate, which falls while the process is busy.
  */
 export class QueryQueue {
   readonly #lanes = Object.fromEntries(LANES.map(lane => [lane, new Set<Query>()])) as Record<Lane, Set<Query>>
   readonly #stopping = new AbortController()
   #running = 0
   #tokens = BURST
+  /** `#spareMs` at the last refill. */
   #refilledAt: number
   #settledAt = -Infinity
   #timer: Timer | undefined
@@ -49,9 +55,10 @@ export class QueryQueue {
 
   /** `onEnded` is called after each query, before the next one is chosen. */
   constructor (
-    private readonly clock: Pick<Clock, 'now' | 'setTimer'>, private readonly scheduler: UpkeepDelay, private readonly onEnded: () => void
+    private readonly clock: Pick<Clock, 'now' | 'setTimer' | 'busyMs'>, private readonly scheduler: UpkeepDelay,
+    private readonly onEnded: () => void
   ) {
-    this.#refilledAt = clock.now()
+    this.#refilledAt = this.#spareMs
   }
 
   /** Queues a query, or moves it to its present lane. */
@@ -66,6 +73,9 @@ export class QueryQueue {
     this.#timer?.cancel()
     this.#ramp?.cancel()
   }
+
+  /** A time that passes more slowly while the process is busy. */
+  get #spareMs (): number { return this.clock.now() - (1 - BUSY_PART) * (this.clock.busyMs?.() ?? 0) }
 
   /** Returns false if the query is in the right lane already. */
   #file (query: Query): boolean {
@@ -99,9 +109,10 @@ export class QueryQueue {
 
   /** Starts the first query of these lanes that the rates allow. Returns false if there is none. */
   #startFrom (lanes: readonly Lane[]): boolean {
-    const now = this.clock.now()
-    this.#tokens = Math.min(BURST, this.#tokens + (now - this.#refilledAt) / SPACING_MS)
-    this.#refilledAt = now
+    const [now, spareMs] = [this.clock.now(), this.#spareMs]
+    // Fake timers stop the clock, but not the count of busy time.
+    this.#tokens = Math.min(BURST, this.#tokens + Math.max(0, spareMs - this.#refilledAt) / SPACING_MS)
+    this.#refilledAt = spareMs
     for (const lane of lanes) {
       const needsToken = lane === 'urgent' || lane === 'eager'
       if ((needsToken && this.#tokens < 1) || (lane === 'settled' && now - this.#settledAt < SETTLED_SPACING_MS)) continue
@@ -127,7 +138,7 @@ export class QueryQueue {
     })
   }
 
-  /** Returns the time until the rates allow the next query, in ms. Infinity if none waits for that. */
+  /** Returns the least time until the rates allow the next query, in ms. Infinity if none waits for that. */
   #waitMs (): number {
     const { urgent, eager, settled } = this.#lanes
     const forToken = urgent.size + eager.size > 0 ? Math.max(0, 1 - this.#tokens) * SPACING_MS : Infinity
