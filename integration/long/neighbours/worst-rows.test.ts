@@ -11,6 +11,8 @@ it.for([['late-founder', 100], ['restart', 60], ['scans', 16]] as const)('a byst
   const { bystander: { member, outage }, nodes, errors } = result
   await annotate(`median write: ${Math.round(member.medianMs)} ms, longest round: ${Math.round(nodes.longestMs)} ms of CPU, long rounds: ${nodes.long}`)
   expect({ faults: faultsOf(result), errors }).toEqual({ faults: [], errors: {} })
-  expect(nodes.longestMs).toBeLessThan(ROUND_LIMIT_MS)
+  // After a restart, all code runs for the first time, and one neighbour causes rounds as long as sixty do. So that limit follows the
+  // machine: it is the time that the three nodes need for each neighbour.
+  expect(nodes.longestMs).toBeLessThan(Math.max(ROUND_LIMIT_MS, outage === undefined ? 0 : nodes.cpuMs / size))
   if (outage !== undefined) expect(outage.openedBefore).toBeLessThan(size / 2)
 })

@@ -53,7 +53,9 @@ export interface RowResult extends Work {
 
 /** A shorter event is observed for this long, so that it meets some calls. */
 const MIN_WINDOW_MS = 1_000
-/** A gap between cron runs may be this much longer than the twin's gap. */
+/** Interval of the bystander's cron job. */
+const TICK_MS = 1_000
+/** A gap between cron runs may be this much longer than the twin's gap, or than a tick if there is no twin. */
 const CRON_SLACK_MS = 3_000
 
 /** Runs rows one after the other. Each gets new applications, but they share the twin. */
@@ -143,12 +145,16 @@ export class Matrix implements AsyncDisposable {
   }
 }
 
-/** Returns a sentence for each promise to the bystander that was broken. Without a twin, only counts are judged. */
+/**
+ * Returns a sentence for each promise to the bystander that was broken. Without a twin, its missed ticks are counted. A restart has too few
+ * ticks for that, and its two handovers already cost some.
+ */
 export function faultsOf ({ bystander, twin, unready, newTerms }: RowResult): string[] {
   return [
     ...(['member', 'client'] as const).flatMap(who => {
       const { harm, cronGapMs, ticks, missedTicks } = bystander[who]
-      const hasCronStalled = twin === undefined ? missedTicks > ticks / 2 : cronGapMs > twin[who].cronGapMs + CRON_SLACK_MS
+      const isCounted = twin === undefined && bystander.outage === undefined
+      const hasCronStalled = isCounted ? missedTicks > ticks / 2 : cronGapMs > (twin?.[who].cronGapMs ?? TICK_MS) + CRON_SLACK_MS
       const cron = `no cron run for ${Math.round(cronGapMs)} ms, and ${missedTicks} of ${ticks + missedTicks} ticks did not run`
       return [...harm, ...hasCronStalled ? [cron] : []].map(fault => `${who}: ${fault}`)
     }),
@@ -167,7 +173,8 @@ function serviceOf ({ writes, reads, pushes, runs, losses, consumerErrors, ticks
   return {
     medianMs: percentile(latencies(writes), 0.5),
     longestMs: percentile(latencies(calls), 1),
-    cronGapMs: Math.max(...gaps.map(({ at, next }) => next - at)),
+    // After a restart, the handovers of `chooseLeader` end at `from`. The ticks that they have cost are not the neighbours' doing.
+    cronGapMs: Math.max(...gaps.map(({ at, next }) => next - Math.max(at, from - TICK_MS))),
     ticks,
     missedTicks,
     harm: [
