@@ -158,6 +158,28 @@ describe('Scheduler', () => {
     expect(node.used['/new']).toBeGreaterThan(48)
   })
 
+  it.each([0, 1])('lets a namespace with weight pass a crowd with the weight %i that comes after a long step of its own', async weight => {
+    const node = new Node()
+    const { scheduler } = node
+    scheduler.weightOf = name => name === '/quiet' ? MAX_WEIGHT : weight
+    const share = scheduler.serving('/quiet')
+    const crowd = new Promise(resolve => {
+      share.run(() => { node.work('quiet', 2 * ROUND_MS) })
+      scheduler.serving('/first').run(() => {
+        resolve(Promise.all(Array.from({ length: 1_000 }, async (_, i) => {
+          await scheduler.serving(`/${i}`).turn()
+          node.work('crowd', STEP_MS)
+        })))
+      })
+    })
+    for (let i = 0; i < 10; i++) {
+      await share.turn()
+      node.work('quiet', STEP_MS)
+    }
+    expect(node.used.crowd ?? 0).toBeLessThanOrEqual(2 * node.used.quiet)
+    await crowd
+  })
+
   it('keeps the order of the steps of a namespace whose weight changes', async () => {
     const node = new Node()
     const share = node.scheduler.serving('/a')
