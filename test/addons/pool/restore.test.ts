@@ -6,11 +6,12 @@ import { openBackupStore } from '../../../src/backup/store/index.js'
 import { PoolAdmin } from '../../../src/addons/pool/admin.js'
 import { deleted, Directory, NODES, OWN_RELEASE, PRESENCE } from '../../../src/addons/pool/directory.js'
 import { PoolRestorer } from '../../../src/addons/pool/restore/restorer.js'
+import { CHUNK_BYTES } from '../../../src/storage/group/chunks.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { A, B, C, sampleBackup } from '../../backup/store/sample-backups.js'
 import type { KeyValue, PoolRestoreResult, TxnOperation } from '../../../src/api/api.js'
 import type { PoolAdminInit } from '../../../src/addons/pool/admin.js'
-import type { NodeRecord, Placement } from '../../../src/addons/pool/directory.js'
+import type { NodeRecord, Placement, Presence } from '../../../src/addons/pool/directory.js'
 import type { RestorerInit } from '../../../src/addons/pool/restore/restorer.js'
 
 const POOL = '/raft/tenants'
@@ -207,6 +208,44 @@ describe('the restore of a name with one backup', () => {
       const placement = { ...ready, adoption: { id: C, nodes: ['a'], at: 0 } }
       expect(await restorerOf(directoryWith(placement, [], old)).cancelRestore('anna')).toBe(true)
     })
+  })
+})
+
+describe('the wait for the copies of a restored group', () => {
+  const MINUTE = 60_000
+  const up: Presence = { copies: 1, version: 2 }
+
+  /** Restores a backup whose second copy arrives after `arrivesMs`. `second`: what the node of that copy reports. */
+  async function outcomeOf (chunks: number, arrivesMs: number, second: Presence | undefined): Promise<string> {
+    const clock = new ManualClock()
+    const readyAt = clock.now() + arrivesMs
+    const directory = directoryWith(undefined)
+    const [placement, nodes] = [directory.placement.bind(directory), directory.nodes.bind(directory)]
+    const isCopying = Promise.withResolvers<void>()
+    directory.placement = async (...args) => {
+      const found = await placement(...args)
+      if (found?.value.state !== 'ready' || clock.now() >= readyAt) return found
+      isCopying.resolve()
+      return { ...found, value: { ...found.value, state: 'restoring', nodes: ['a', 'b'], arriving: ['b'] } }
+    }
+    directory.nodes = async options => {
+      const rows = await nodes(options)
+      return second === undefined ? rows : { ...rows, presence: new Map([...rows.presence, ['b', { value: second, revision: 1 }]]) }
+    }
+    const outcome = restorerOf(directory, clock).restore('anna', { from: sampleBackup({ namespace, chunks }) }).then(() => 'restored', String)
+    await isCopying.promise
+    await clock.advance(arrivesMs + MINUTE)
+    return await outcome
+  }
+
+  it('goes on while the copies grow', async () => { expect(await outcomeOf(1, 5 * MINUTE, up)).toBe('restored') })
+
+  it.each([['is down', undefined], ['makes no progress', { ...up, stuck: ['anna'] }]])('ends if a node %s', async (_, second) => {
+    expect(await outcomeOf(1, 1.5 * MINUTE, second)).toMatch(/does not have its copies yet/)
+  })
+
+  it('leaves the founder of a large backup more time, also without onProgress', async () => {
+    expect(await outcomeOf(Math.ceil(20e6 / CHUNK_BYTES), 1.5 * MINUTE, { ...up, stuck: ['anna'] })).toBe('restored')
   })
 })
 

@@ -189,7 +189,11 @@ export class Adopter {
         last = { step, endsAt: clock.now() + STEP_MS + (waitMs ?? bytes / SLOWEST_BYTES_PER_MS) }
         if (waitMs !== 0) onStep(step, waitMs)
       }
-      if (clock.now() >= last.endsAt) throw new UnavailableError(`${STALLED[step][0]}: ${this.#namespace(name)}. ${STALLED[step][1]}`)
+      if (clock.now() < last.endsAt) continue
+      if (step !== 'copying' || !await this.#areCopiesGrowing(placement as Placement)) {
+        throw new UnavailableError(`${STALLED[step][0]}: ${this.#namespace(name)}. ${STALLED[step][1]}`)
+      }
+      last.endsAt = clock.now() + STEP_MS
     }
   }
 
@@ -208,6 +212,12 @@ export class Adopter {
       if (isFirst) onWait()
       await pause(clock, POLL_MS, this.options.signal)
     }
+  }
+
+  /** A recovery does not know the size of its group. A node lists only its first stuck copies, so any of them counts. */
+  async #areCopiesGrowing ({ nodes, arriving }: Placement): Promise<boolean> {
+    const { presence } = await this.#retried(async () => await this.init.directory.nodes(this.options))
+    return arriving.length > 0 && nodes.every(peer => presence.has(peer) && presence.get(peer)?.value.stuck === undefined)
   }
 
   /** Returns the nodes that must stop their copies, or undefined if the group can close its log. */

@@ -194,7 +194,8 @@ export class PoolRestorer {
     const counted = async function * (): OpenedSource['pieces'] {
       for await (const piece of pieces) {
         yield piece
-        options.onProgress?.({ name, step: 'sending', bytes: bytes += piece.data.length, total: source.bytes })
+        bytes += piece.data.length
+        options.onProgress?.({ name, step: 'sending', bytes, total: source.bytes })
       }
     }
     await this.#orAbandon(adopter, begun, options, async () => {
