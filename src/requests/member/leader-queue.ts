@@ -159,7 +159,7 @@ export class LeaderQueue {
     for (const waiting of admitted) {
       // On an overloaded node, the turn comes late. The write would time out in the log, with an unknown outcome.
       if (now > waiting.appendBy) {
-        waiting.fail(this.#refuse(this.#callsOf(waiting.write)))
+        waiting.fail(this.#refuse(this.#callsOf(waiting.write), 'the node of its leader is too busy to take the write in time'))
         continue
       }
       const one = released(waiting)
@@ -210,10 +210,12 @@ export class LeaderQueue {
   /** The command of a program's own machine must not be read as a bundle. */
   #callsOf (write: PendingWrite): number { return this.init.kv === undefined ? 1 : write.commands.length }
 
-  #refuse (calls: number): BusyError {
+  #refuse (
+    calls: number, why = `its leader gets more writes than it can apply, and ${this.#queue.waiting.calls} others wait there`
+  ): BusyError {
     this.init.counters.refusedCalls += calls
-    return new BusyError(`${this.group.namespace} is overloaded: its leader gets more writes than it can apply, and ` +
-      `${this.#queue.waiting.calls} others wait there. Nothing was written: make fewer calls at a time, or try again after a pause`)
+    return new BusyError(`${this.group.namespace} is overloaded: ${why}. ` +
+      'Nothing was written: make fewer calls at a time, or try again after a pause')
   }
 }
 

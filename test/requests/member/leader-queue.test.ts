@@ -154,7 +154,8 @@ describe('the queue of a leader', () => {
   })
 
   it('refuses a write if the turn of its group comes too late, but not one that has got room at its last moment', async () => {
-    for (const [turnMs, end] of [[5_100, 'done'], [9_000, expect.any(BusyError)]] as const) {
+    const refusal = expect.objectContaining({ name: 'BusyError', message: expect.stringContaining('the node of its leader is too busy') })
+    for (const [turnMs, end] of [[5_100, 'done'], [9_000, refusal]] as const) {
       const { clock, state, write } = leader(Infinity, { inNextTurn: proposer => { clock.setTimer(turnMs, proposer) } })
       const written = write('a', puts(1))
       await clock.advance(10_000)
