@@ -171,26 +171,26 @@ export class Adopter {
     { name, id }: Pick<Begun, 'name' | 'id'>, bytes: number, onStep: (step: AdoptionStep, waitMs: number | undefined) => void
   ): Promise<void> {
     const { clock } = this.init
-    let last: { step: AdoptionStep, endsAt: number } | undefined
+    let last: { step: AdoptionStep, endsAt: number, nodes: readonly string[] } | undefined
     for (;; await pause(clock, POLL_MS, this.options.signal)) {
       const placement = (await this.placement(name))?.value
       if (placement?.id === id && placement.state === 'ready') return
       const adoption = adoptionOf(placement)
       const step = placement === undefined ? undefined : stepOf(placement)
-      if (step === undefined || (adoption ?? placement)?.id !== id) {
+      if (placement === undefined || step === undefined || (adoption ?? placement).id !== id) {
         throw new ConflictError(`Somebody has cancelled the adoption of ${this.#namespace(name)}, begun another, or deleted the name`)
       }
-      if (step === 'leases' && adoption !== undefined && founderOf(adoption, placement?.id) === undefined) {
+      if (step === 'leases' && adoption !== undefined && founderOf(adoption, placement.id) === undefined) {
         await this.abandon({ name, id })
         throw noCopyError(this.#namespace(name))
       }
       if (step !== last?.step) {
         const waitMs = step === 'leases' && adoption !== undefined ? leaseWaitOf(adoption) : undefined
-        last = { step, endsAt: clock.now() + STEP_MS + (waitMs ?? bytes / SLOWEST_BYTES_PER_MS) }
+        last = { step, endsAt: clock.now() + STEP_MS + (waitMs ?? bytes / SLOWEST_BYTES_PER_MS), nodes: placement.nodes }
         if (waitMs !== 0) onStep(step, waitMs)
       }
       if (clock.now() < last.endsAt) continue
-      if (step !== 'copying' || !await this.#areCopiesGrowing(placement as Placement)) {
+      if (step !== 'copying' || !await this.#areCopiesGrowing(placement, last.nodes)) {
         throw new UnavailableError(`${STALLED[step][0]}: ${this.#namespace(name)}. ${STALLED[step][1]}`)
       }
       last.endsAt = clock.now() + STEP_MS
@@ -214,10 +214,14 @@ export class Adopter {
     }
   }
 
-  /** A recovery does not know the size of its group. A node lists only its first stuck copies, so any of them counts. */
-  async #areCopiesGrowing ({ nodes, arriving }: Placement): Promise<boolean> {
+  /**
+   * A recovery does not know the size of its group. `first`: its nodes when the copying began. The planner replaces one that is lost or
+   * stuck, also if the group can admit no other. A node lists only its first stuck copies, so any of them counts.
+   */
+  async #areCopiesGrowing ({ nodes, arriving }: Placement, first: readonly string[]): Promise<boolean> {
+    if (arriving.length === 0 || without(nodes, first).length > 0) return false
     const { presence } = await this.#retried(async () => await this.init.directory.nodes(this.options))
-    return arriving.length > 0 && nodes.every(peer => presence.has(peer) && presence.get(peer)?.value.stuck === undefined)
+    return nodes.every(peer => presence.has(peer) && presence.get(peer)?.value.stuck === undefined)
   }
 
   /** Returns the nodes that must stop their copies, or undefined if the group can close its log. */
