@@ -19,7 +19,8 @@ async function cutOffHolder (client: Client | Cluster): Promise<number> {
   return sentAt + TTL
 }
 
-describe.concurrent('the name of a deleted tenant', () => {
+// One after the other, because all nodes share this process's thread.
+describe('the name of a deleted tenant', () => {
   let nodes: PoolNodes
   beforeAll(async () => { nodes = await PoolNodes.start(['a', 'b', 'c', 'd', 'e', 'f']) })
   afterAll(async () => { await nodes?.[Symbol.asyncDispose]() })
@@ -92,7 +93,7 @@ describe.concurrent('the name of a deleted tenant', () => {
   })
 })
 
-it.concurrent('a tenant without a majority rests for the leases in the copy that is left, and keeps its directory', async ({ expect }) => {
+it('a tenant without a majority rests for the leases in the copy that is left, and keeps its directory', async ({ expect }) => {
   await using nodes = await PoolNodes.start(['a', 'b', 'c', 'd', 'e'])
   await (await nodes.get('a').pool.open('anna')).leases.grant({ ttl: '1h' })
   await nodes.settled()

@@ -89,7 +89,8 @@ it.each([
   await writeFile(join(directory, 'app.mjs'), toJavaScript((await readApps())[0]).replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')"))
   const env = { FOUND, REPLICAS, DATA_DIR: await mkdtemp(join(directory, 'laptop-data-')), LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() }
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
-  expect((await start(directory, 'node app.mjs').until(/.*(filled the stock|to found a group|Error: ).*/))[0]).toMatch(text)
+  // The program may first warn of /raft/audit, which it does not need for the stock.
+  expect((await start(directory, 'node app.mjs').until(new RegExp(`.*(${text.source}|filled the stock|Error: ).*`)))[0]).toMatch(text)
 })
 
 it('the program of the page on deploying opens no directory of the project unless it is told to', async () => {

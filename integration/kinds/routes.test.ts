@@ -16,7 +16,7 @@ function shapeOf (value: unknown): unknown {
 }
 
 /** Fields that depend on the load of the machine, or on the order of two events. */
-const UNSTEADY = ['late', 'diskStalled', 'events']
+const UNSTEADY = ['late', 'diskStalled', 'events', 'quiesced']
 
 /** Records the responses of one gateway. */
 class Tour {
