@@ -102,6 +102,12 @@ export class Scheduler {
   /** For calls, and all that they wait for. Work for all namespaces has a name without a leading slash, and the highest weight. */
   serving (namespace: string): Share { return new QueuedShare(this, namespace, () => this.#serving) }
 
+  /**
+   * Resolves when a call may hand over a large result. With a usual turn, a burst of calls would get all their results into memory before
+   * the first one leaves.
+   */
+  lastTurn (namespace: string): Promise<void> { return new Promise(resolve => { this.add(this.#serving, namespace, resolve, true) }) }
+
   /** For applying, and all that it waits for. It counts as serving, unless the namespace is behind. Its steps may then pass each other. */
   applying (namespace: string): Share {
     return new QueuedShare(this, namespace, () => this.#behind.has(namespace) ? this.#catchUp : this.#serving)
@@ -149,11 +155,11 @@ export class Scheduler {
   }
 
   /** For the shares. See {@link Share.run}. */
-  add (workClass: WorkClass, namespace: string, run: () => void): void {
+  add (workClass: WorkClass, namespace: string, run: () => void, isLast = false): void {
     // Idleness earns no credit.
     workClass.startsAt = Math.max(workClass.startsAt, this.#virtualTime)
     const weight = workClass === this.#upkeep ? 0 : namespace.startsWith('/') ? this.weightOf(namespace) : MAX_WEIGHT
-    workClass.steps.push(namespace, { namespace, run, queuedAt: this.#clock.now() }, weight)
+    workClass.steps.push(namespace, { namespace, run, queuedAt: this.#clock.now() }, weight, isLast)
     this.#waiting++
     if (!this.#isStepping) this.#schedule()
   }

@@ -7,8 +7,29 @@ export const MAX_WEIGHT = 256
 const EQUAL = 0
 const WEIGHTED = 1
 
+/** The waiting steps of one namespace. The last steps of calls alternate with the others, so neither kind waits behind a crowd. */
+class Backlog<T> {
+  readonly #usual = new Fifo<T>()
+  #last: Fifo<T> | undefined
+  #tookLast = false
+  length = 0
+
+  push (item: T, isLast: boolean): void {
+    const items = isLast ? this.#last ??= new Fifo() : this.#usual
+    items.push(item)
+    this.length++
+  }
+
+  shift (): T {
+    const last = this.#tookLast && this.#usual.length > 0 ? undefined : this.#last?.shift()
+    this.#tookLast = last !== undefined
+    this.length--
+    return last ?? this.#usual.shift() as T
+  }
+}
+
 interface Flow<T> {
-  readonly items: Fifo<T>
+  readonly items: Backlog<T>
   weight: number
   /** For each half, the virtual time at which its next item begins. */
   readonly startsAt: [equal: number, weighted: number]
@@ -52,7 +73,7 @@ class Half<T> {
 
 /**
  * Weighted fair queueing of the steps of namespaces. Half of the time is divided equally among the namespaces that wait, and the other
- * half by their weights. So a namespace gets at least half of an equal share, whatever the others weigh. Its steps keep their order.
+ * half by their weights. So a namespace gets at least half of an equal share, whatever the others weigh.
  *
  * Each half has its own order. In a common one, a namespace that had just used some time would wait for every newcomer of a crowd.
  */
@@ -76,15 +97,15 @@ export class StepQueue<T> {
 
   get length (): number { return this.#length }
 
-  /** `weight` replaces the former weight of the namespace. */
-  push (namespace: string, item: T, weight = 0): void {
+  /** `weight` replaces the former weight of the namespace. Its steps keep their order, except that one with `isLast` may pass others. */
+  push (namespace: string, item: T, weight = 0, isLast = false): void {
     let flow = this.#flows.get(namespace)
-    if (flow === undefined) this.#flows.set(namespace, flow = { items: new Fifo(), weight, startsAt: [-Infinity, -Infinity] })
+    if (flow === undefined) this.#flows.set(namespace, flow = { items: new Backlog(), weight, startsAt: [-Infinity, -Infinity] })
     const isWaiting = flow.items.length > 0
     const isMoved = isWaiting && flow !== this.#running && weight !== flow.weight
     if (isMoved) this.#weighted.remove(flow)
     flow.weight = weight
-    flow.items.push(item)
+    flow.items.push(item, isLast)
     this.#length++
     if (isMoved) this.#weighted.add(flow)
     else if (!isWaiting && flow !== this.#running) this.#add(flow)
@@ -100,7 +121,7 @@ export class StepQueue<T> {
     this.#equal.remove(flow)
     this.#weighted.remove(flow)
     this.#length--
-    return flow.items.shift() as T
+    return flow.items.shift()
   }
 
   charge (ms: number): void {

@@ -22,7 +22,7 @@ function * afterPause<T, U> (rest: Steps<T>, next: (result: T) => Work<U>): Step
 }
 
 /** Number of items, such as rows, that are cheap enough to be handled without a look at the clock. */
-const FEW_ITEMS = 16
+export const FEW_ITEMS = 16
 
 /** Returns whether a loop offers a pause before the item at `index`. A short loop offers none, so a small call never waits. */
 export const mayPauseAt = (index: number): boolean => index > 0 && index % FEW_ITEMS === 0

@@ -56,6 +56,16 @@ describe('Scheduler', () => {
     for (const name of ['many', 'long', 'one']) expect(Math.abs(node.used[name] - 300), name).toBeLessThan(15)
   })
 
+  it('lets the last turns of calls pass the other steps of their namespace, and still runs these', async () => {
+    const { scheduler } = new Node()
+    const order: string[] = []
+    await Promise.all([
+      ...['a', 'b', 'c'].map(async name => { await scheduler.serving('/n').turn().then(() => order.push(name)) }),
+      ...['1', '2', '3', '4', '5'].map(async name => { await scheduler.lastTurn('/n').then(() => order.push(name)) })
+    ])
+    expect(order.join('')).toBe('1a2b3c45')
+  })
+
   it('keeps rounds short, and gives work that is alone all of each', async () => {
     const node = new Node()
     await node.flood('a', node.scheduler.upkeep('/a'), 300)

@@ -1,7 +1,7 @@
 import { BusyError, InvalidArgumentError, NoLeaderError, NotAuthorizedError, UnavailableError } from '../../errors.js'
 import { checkInteger } from '../../base/arguments.js'
 import { bounded } from '../../base/async/signals.js'
-import { mayPauseAt } from '../../scheduling/steps.js'
+import { FEW_ITEMS, mayPauseAt } from '../../scheduling/steps.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
 import { MAX_PAGE, PAGE } from '../../requests/handle/kv-operations.js'
 import { LeaseRights } from '../../access/lease-rights.js'
@@ -78,6 +78,8 @@ const MAX_KEYS = 10_000
  */
 const SHORT_PAGE = 128
 const LONG_PAGES_AT_ONCE = 4
+/** A read of many keys keeps up to a page in memory while it pauses. */
+const PAUSING_READS_AT_ONCE = 16
 /** Longest wait of a query that another member answers, in ms. */
 const MAX_WAIT_ELSEWHERE_MS = 10_000
 /** Part of the caller's timeout that a query may wait for. The rest is for the way back. */
@@ -107,7 +109,11 @@ export class MemberQueries {
       const age = readable.age()
       sender?.check()
       const { group } = this.init.member
-      const { rows, revision } = await this.#rowsOf(query.keys, readable.kv)
+      const read = (): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> => {
+        this.#checkStillOpen(group)
+        return this.#rowsOf(query.keys, readable.kv)
+      }
+      const { rows, revision } = await (query.keys.length <= FEW_ITEMS ? read() : this.#pausingReads.run(read))
       this.#checkStillOpen(group)
       return { rows, refused: [], revision, age }
     },
@@ -215,6 +221,7 @@ export class MemberQueries {
   #madeSets: WaitSets | undefined
   #madeViews: ListViews | undefined
   #madeLongPages: TaskLimit | undefined
+  #madePausingReads: TaskLimit | undefined
 
   constructor (private readonly init: MemberQueriesInit) {}
 
@@ -471,6 +478,8 @@ export class MemberQueries {
   get #views (): ListViews { return this.#madeViews ??= new ListViews(this.init) }
 
   get #longPages (): TaskLimit { return this.#madeLongPages ??= new TaskLimit(LONG_PAGES_AT_ONCE) }
+
+  get #pausingReads (): TaskLimit { return this.#madePausingReads ??= new TaskLimit(PAUSING_READS_AT_ONCE, { fromBothEnds: true }) }
 
   get #sets (): WaitSets { return this.#madeSets ??= new WaitSets(this.init.node, this.init.member.namespace) }
 

@@ -541,7 +541,7 @@ async function answerQuery (call: Call): Promise<Answer> {
 }
 
 /** A large response always waits, because it is encoded some reactions later. Many that are ready at once would all find time left. */
-const turnToEncode = ({ node, member }: RequestHost): Promise<void> => node.scheduler.serving(member.namespace).turn()
+const turnToEncode = ({ node, member }: RequestHost): Promise<void> => node.scheduler.lastTurn(member.namespace)
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
 async function answerMany (call: Call, query: Query<'rowsOf'>): Promise<Answer> {

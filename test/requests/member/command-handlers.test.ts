@@ -83,7 +83,8 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     workers: { serves: () => {}, kept: () => {}, lostElsewhere: () => {} },
     node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), scheduler: new Scheduler(systemClock), ...fields.node }
   }
-  const queries = new MemberQueries({ ...parts, share: parts.node.scheduler.serving('/raft/a'), access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
+  const share = parts.node.scheduler.serving(member.namespace)
+  const queries = new MemberQueries({ ...parts, share, access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
   const calls = { writes: operations, reads: operations, admin: operations, callLeader: operations.callLeader, transfer: operations.transfer }
   return { host: { ...parts, ...calls, access, formation, membership, peers, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
 }
@@ -110,6 +111,28 @@ describe('handleRequest', () => {
     const { host } = fake({ formation: { isStarted: false }, node: { openings: { hurry } } })
     await expect(handleRequest(host, request(action), asker)).rejects.toThrow(error)
     expect(hurry.mock.calls).toEqual(reasons.map(reason => ['/raft/t', reason]))
+  })
+
+  it.each([
+    ['one key', 1, 2 ** 20], ['a few keys', 8, 2 ** 16], ['many keys', 100, 2 ** 13]
+  ])('keeps few values in memory during a burst of large reads of %s', async (_what, count, bytes) => {
+    let [time, held, most] = [0, 0, 0]
+    const scheduler = new Scheduler({ now: () => time, setImmediate: systemClock.setImmediate, afterReactions: systemClock.afterReactions })
+    const { host, state } = fake({ node: { scheduler } })
+    const row = { ...facts, key: utf8('k'), value: new Uint8Array(bytes) }
+    state.rowNow.mockImplementation(() => {
+      time += 10 / count
+      most = Math.max(most, held += bytes)
+      return row
+    })
+    const consistency = Consistency.STALE
+    const read = count === 1 ? { get: { key: row.key, consistency } } : { getMany: { keys: Array(count).fill(row.key), consistency } }
+    await Promise.all(Array.from({ length: 200 }, async () => {
+      await handleRequest(host, request(read as never), asker)
+      held -= count * bytes
+    }))
+    expect(held).toBe(0)
+    expect(most).toBeLessThanOrEqual(32 * 2 ** 20)
   })
 
   it('refuses requests for namespaces that are unknown', async () => {
