@@ -16,6 +16,12 @@ export interface InboxHost<Message> {
   readonly onError: (error: unknown) => void
 }
 
+/**
+ * A turn delivers frames up to this size in all, also after its time is over. That is a few dozen small calls. On a node that is short of
+ * CPU, a lane gets only a few turns a second, and with one call for each, even a modest program would fall further and further behind.
+ */
+const TURN_BYTES = 4 << 10
+
 /** The frames of a lane. It exists only while it has some. */
 interface Line<Message> {
   readonly lane: Lane
@@ -81,10 +87,12 @@ export class Inbox<Message> {
   }
 
   #serve (line: Line<Message>, hasTurn: boolean): void {
+    let spareBytes = hasTurn ? TURN_BYTES : 0
     for (let frame = line.frames.first; frame !== undefined; frame = line.frames.first, hasTurn = false) {
       if (!this.#isFinishing && this.host.isHeld(line.lane)) return void this.#held.add(line)
-      const followsFew = frame.isUpkeep !== true && line.messages !== undefined && line.messages.length <= FEW_MESSAGES
-      if (!this.#isFinishing && !hasTurn && !followsFew) {
+      if (line.messages === undefined) spareBytes -= frame.bytes
+      const isShort = frame.isUpkeep !== true && (line.messages === undefined ? spareBytes > 0 : line.messages.length <= FEW_MESSAGES)
+      if (!this.#isFinishing && !hasTurn && !isShort) {
         const share = this.host.shareOf(frame)
         // Most of the work of upkeep is in promise reactions, and only a step counts those.
         if (frame.isUpkeep === true || share.isOver) return this.#awaitTurn(line, share)

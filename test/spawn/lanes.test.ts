@@ -134,6 +134,23 @@ it.each([[3, 1], [20, 20]])('%i calls of one turn begin in %i turns of a child t
   expect(begunIn.size).toBe(turns)
 })
 
+it.each([['small', 20, 0], ['large', 1, 8 << 10]])('of 20 %s calls that have come one by one, a late turn begins %i', async (_size, begunInTurn, bytes) => {
+  let begun = 0
+  const { app, child } = connect({ write: () => { begun++; child.now += 2 * ROUND_MS } })
+  const rounds: Array<() => void> = []
+  child.pipe.scheduler = new Scheduler({ now: () => child.now, setImmediate: fire => ({ cancel: () => {}, at: rounds.push(fire) }) })
+  child.pipe.scheduler.serving('/crowd').run(() => {})
+  for (let n = 0; n < 20; n++) {
+    app.calls.tell('/a', 'write', new Plain(new Uint8Array(bytes)) as never)
+    for (let round = 0; round < 2; round++, app.passTo(child)) await nextTurn(systemClock)
+  }
+  await nextTurn(systemClock)
+  expect(begun).toBe(0)
+  rounds[0]()
+  await nextTurn(systemClock)
+  expect(begun).toBe(begunInTurn)
+})
+
 describe('while no step gets a turn on either side', () => {
   /** Makes calls in one lane, of which the last is a renewal or not. Returns those that have got their response. */
   async function answered (earlier: number, isControl: boolean): Promise<number[]> {
