@@ -15,9 +15,6 @@ let isOwnProcess = false
 /** Says that this process runs only nodes and no application, so `spawnNode` is no advice for it. */
 export function markOwnProcess (): void { isOwnProcess = true }
 
-/** Returns whether a program's own work shares this process. */
-export const isInApplication = (): boolean => !isOwnProcess
-
 export function fullPoolAdvice (): string {
   return isOwnProcess
     ? "Its own work fills libuv's thread pool. Raise UV_THREADPOOL_SIZE, or give it a faster disk or more CPU time"

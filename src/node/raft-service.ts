@@ -22,7 +22,7 @@ import { AssembledNode } from './assemble-node.js'
 import { waitOutRest } from '../member/membership/deleted-name.js'
 import { Libp2pNetwork } from './libp2p-network.js'
 import { Stops } from '../base/async/stops.js'
-import { isInApplication, processProbes } from '../health/lateness.js'
+import { processProbes } from '../health/lateness.js'
 import { dataDisk } from '../health/space/node-space.js'
 import { ControlSocket } from './control/control-socket.js'
 import { drain } from './stop/drain.js'
@@ -297,7 +297,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const { limits, advertise, entryPoints, balanceLeaders } = init
     const shared = {
       components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock),
-      scheduler: new Scheduler(systemClock, { isInApplication: isInApplication() })
+      scheduler: new Scheduler(systemClock)
     }
     const network = new Libp2pNetwork({
       ...shared, advertise, hasDisk, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,

@@ -10,8 +10,8 @@ const MAX_CHARGE_MS = 2 * ROUND_MS
 /** The same for its class. It is higher, so that a class with long steps still gets only its part. */
 const MAX_CLASS_CHARGE_MS = 50
 /**
- * In a busy application, the steps of a round get this part of the time for which they have waited, up to a limit in ms. With
- * {@link ROUND_MS} alone, a large command would time out between long tasks of the application.
+ * After a long round of the event loop, steps get this part of the time for which they have waited, up to a limit in ms. With
+ * {@link ROUND_MS} alone, calls would time out between the long tasks of an application, or on a node that is short of CPU.
  */
 const BUSY_ROUND = { part: 1 / 8, maxMs: 16 }
 
@@ -91,13 +91,8 @@ export class Scheduler {
   #promoted: string | undefined
   /** When the last round ended, if it has left steps. */
   #leftAt: number | undefined
-  readonly #isInApplication: boolean
 
-  /** `isInApplication`: a program's own work shares the event loop. */
-  constructor (clock: SchedulerClock, { isInApplication = false } = {}) {
-    this.#clock = clock
-    this.#isInApplication = isInApplication
-  }
+  constructor (clock: SchedulerClock) { this.#clock = clock }
 
   /** For calls, and all that they wait for. Work for all namespaces has a name without a leading slash, and the highest weight. */
   serving (namespace: string): Share { return new QueuedShare(this, namespace, () => this.#serving) }
@@ -227,7 +222,7 @@ export class Scheduler {
     } finally {
       this.#isStepping = false
       this.#running = this.#endsAt = undefined
-      this.#leftAt = this.#isInApplication && this.#waiting > 0 ? this.#clock.now() : undefined
+      this.#leftAt = this.#waiting > 0 ? this.#clock.now() : undefined
       if (this.#waiting > 0) this.#schedule()
     }
   }

@@ -73,9 +73,7 @@ describe('Scheduler', () => {
     expect(node.rounds.length).toBeLessThanOrEqual(300 / ROUND_MS + 1)
   })
 
-  it.each([
-    [true, 10, ROUND_MS], [true, 80, 10], [true, 1_000, 16], [false, 1_000, ROUND_MS]
-  ])('in an application (%s), follows a task of %i ms with %i ms of steps', async (isInApplication, taskMs, stepsMs) => {
+  it.each([[10, ROUND_MS], [80, 10], [1_000, 16]])('follows other work of %i ms with %i ms of steps', async (taskMs, stepsMs) => {
     let [time, rounds] = [0, 0]
     const share = new Scheduler({
       now: () => time,
@@ -85,7 +83,7 @@ describe('Scheduler', () => {
         rounds++
         fire()
       })
-    }, { isInApplication }).serving('/a')
+    }).serving('/a')
     for (let used = 0; used < 100 * stepsMs; used++) {
       await share.turn()
       time++
