@@ -148,13 +148,16 @@ export class Matrix implements AsyncDisposable {
 /**
  * Returns a sentence for each promise to the bystander that was broken. Without a twin, its missed ticks are counted. A restart has too few
  * ticks for that, and its two handovers already cost some.
+ *
+ * @param slowness - how many times slower than usual the machine has run. It excuses late cron runs, and nothing else
  */
-export function faultsOf ({ bystander, twin, unready, newTerms }: RowResult): string[] {
+export function faultsOf ({ bystander, twin, unready, newTerms }: RowResult, slowness = 1): string[] {
   return [
     ...(['member', 'client'] as const).flatMap(who => {
       const { harm, cronGapMs, ticks, missedTicks } = bystander[who]
       const isCounted = twin === undefined && bystander.outage === undefined
-      const hasCronStalled = isCounted ? missedTicks > ticks / 2 : cronGapMs > (twin?.[who].cronGapMs ?? TICK_MS) + CRON_SLACK_MS
+      const gapLimitMs = (twin?.[who].cronGapMs ?? TICK_MS) + slowness * CRON_SLACK_MS
+      const hasCronStalled = isCounted ? missedTicks > slowness * ticks / 2 : cronGapMs > gapLimitMs
       const cron = `no cron run for ${Math.round(cronGapMs)} ms, and ${missedTicks} of ${ticks + missedTicks} ticks did not run`
       return [...harm, ...hasCronStalled ? [cron] : []].map(fault => `${who}: ${fault}`)
     }),

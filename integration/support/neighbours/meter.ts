@@ -3,6 +3,7 @@ import { PerformanceObserver } from 'node:perf_hooks'
 import { setImmediate as nextRound } from 'node:timers/promises'
 import { binarySearch } from '../../../src/raft/binary-search.js'
 import { profilerMethods } from '../../../test/support/profiler.js'
+import { percentile } from '../../../test/support/table.js'
 import type { PerformanceEntry } from 'node:perf_hooks'
 
 export interface Rounds {
@@ -25,6 +26,26 @@ const SHORT_MS = 2
 function threadCpuMs (): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1_000
+}
+
+/** CPU time of the work in {@link watchSlowness} on a usual server, in ms. */
+const USUAL_SAMPLE_MS = 12
+
+/**
+ * Times the same work once a second, because the CPU time of a virtual machine also depends on its host. The returned function ends
+ * that. It says how many times slower than usual the machine was in its slowest tenth, and returns at least 1.
+ */
+export function watchSlowness (): () => number {
+  const samples = [USUAL_SAMPLE_MS]
+  const timer = setInterval(() => {
+    const began = threadCpuMs()
+    for (let i = 0; i < 10_000; i++) JSON.parse(JSON.stringify({ id: i, list: [1, 2, 3], name: `id${i}` }))
+    samples.push(threadCpuMs() - began)
+  }, 1_000).unref()
+  return () => {
+    clearInterval(timer)
+    return Math.max(1, percentile(samples.sort((a, b) => a - b), 0.9) / USUAL_SAMPLE_MS)
+  }
 }
 
 /** Node reports collections in wall time. So the round loses the same share of its CPU time. */
