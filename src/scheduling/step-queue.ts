@@ -8,28 +8,27 @@ const EQUAL = 0
 const WEIGHTED = 1
 
 /** The waiting steps of one namespace. The last steps of calls alternate with the others, so neither kind waits behind a crowd. */
-class Backlog<T> {
+class WaitingSteps<T> {
   readonly #usual = new Fifo<T>()
   #last: Fifo<T> | undefined
   #tookLast = false
-  length = 0
+
+  get length (): number { return this.#usual.length + (this.#last?.length ?? 0) }
 
   push (item: T, isLast: boolean): void {
     const items = isLast ? this.#last ??= new Fifo() : this.#usual
     items.push(item)
-    this.length++
   }
 
   shift (): T {
     const last = this.#tookLast && this.#usual.length > 0 ? undefined : this.#last?.shift()
     this.#tookLast = last !== undefined
-    this.length--
     return last ?? this.#usual.shift() as T
   }
 }
 
 interface Flow<T> {
-  readonly items: Backlog<T>
+  readonly items: WaitingSteps<T>
   weight: number
   /** For each half, the virtual time at which its next item begins. */
   readonly startsAt: [equal: number, weighted: number]
@@ -100,7 +99,7 @@ export class StepQueue<T> {
   /** `weight` replaces the former weight of the namespace. Its steps keep their order, except that one with `isLast` may pass others. */
   push (namespace: string, item: T, weight = 0, isLast = false): void {
     let flow = this.#flows.get(namespace)
-    if (flow === undefined) this.#flows.set(namespace, flow = { items: new Backlog(), weight, startsAt: [-Infinity, -Infinity] })
+    if (flow === undefined) this.#flows.set(namespace, flow = { items: new WaitingSteps(), weight, startsAt: [-Infinity, -Infinity] })
     const isWaiting = flow.items.length > 0
     const isMoved = isWaiting && flow !== this.#running && weight !== flow.weight
     if (isMoved) this.#weighted.remove(flow)
