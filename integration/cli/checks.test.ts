@@ -12,11 +12,13 @@ const NS = '/raft/checked'
 const WAIT = { timeout: 30_000 }
 const alone = { preset: 'local', bootstrap: { mode: 'force' } } as const
 
-/** Runs a command on the node `a`. Returns its exit code, or the text of its error. */
-async function run (nodes: LocalNodes, ...argv: string[]): Promise<number | string> {
-  const parsed = parseCommand([...argv, '--data', join(nodes.directory, 'a')]) as Parsed
+/** Runs a command on the node `name`. Returns its exit code, or the text of its error. */
+async function runOn (nodes: LocalNodes, name: string, ...argv: string[]): Promise<number | string> {
+  const parsed = parseCommand([...argv, '--data', join(nodes.directory, name)]) as Parsed
   return await execute(parsed, { signal: AbortSignal.timeout(50_000), output: { out: () => {}, err: () => {} } }).catch(errorText)
 }
+
+const run = async (nodes: LocalNodes, ...argv: string[]): Promise<number | string> => await runOn(nodes, 'a', ...argv)
 
 /** Runs a command on the node `a`, and returns its standard output. */
 async function printed (nodes: LocalNodes, ...argv: string[]): Promise<string> {
@@ -53,14 +55,24 @@ it('the advice of leave keeps the other namespaces of the node, and its last cop
   expect(await printed(nodes, 'leave', '/raft/kept', '--force')).toMatch(/keep its data.*last copy/)
 })
 
-it('a split fails status and ready of the command line, but neither the probe nor ready()', async () => {
+it('a split fails status and ready of the command line, but the probe and ready() only in the group that waits', async () => {
   await using nodes = await LocalNodes.start(['a', 'b'])
-  const [cluster] = await Promise.all(nodes.all.map(async node => await node.join(NS, alone)))
-  await expect.poll(() => cluster.stats().otherGroups, WAIT).toHaveLength(1)
-  await cluster.ready(WAIT)
-  expect(nodes.all[0].isReady()).toBe(true)
-  expect(await run(nodes, 'status')).toBe(1)
-  expect(await run(nodes, 'ready', '--timeout', '2s')).toContain('2 groups are named')
+  const [a, b] = nodes.all
+  const older = await a.join(NS, alone)
+  await older.set('key', 'value')
+  const younger = await b.join(NS, alone)
+  await expect.poll(() => older.stats().otherGroups, WAIT).toHaveLength(1)
+  await expect.poll(() => younger.stats().waitsFor, WAIT).toBe(older.clusterId)
+
+  await older.ready(WAIT)
+  expect(a.isReady()).toBe(true)
+  expect(await runOn(nodes, 'a', 'status')).toBe(1)
+  expect(await runOn(nodes, 'a', 'ready', '--timeout', '2s')).toContain('2 groups are named')
+
+  await expect(younger.ready({ timeout: 1 })).rejects.toThrow('waits, because cluster')
+  expect(b.isReady()).toBe(false)
+  expect(await runOn(nodes, 'b', 'status')).toBe(1)
+  expect(await runOn(nodes, 'b', 'ready', '--timeout', '2s')).toContain('waits, because cluster')
 })
 
 it('a key rotation fails ready and ready(), but neither the probe nor status', async () => {
