@@ -9,12 +9,12 @@ import { runPut } from '../rules/expiry.js'
 import { adoptQueueId, adoptQueueSetting, adoptSequences } from '../rules/queue.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
 import { runDelete, written } from '../rules/write-row.js'
-import { factOf, noLeases, ONE_ITEM, readersByTag, readTagged } from './definition.js'
+import { factOf, noLeases, ONE_ITEM, RANGE_WORK, readersByTag, readTagged } from './definition.js'
 import { operationOf, OPERATIONS } from './operations.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
 import type { Steps } from '../../scheduling/steps.js'
 import type { CommandContext, CommandOf, KvCommand, KvOp, KvResult, QueuePush, TxnCommand, TxnOp, View } from '../commands/kv-types.js'
-import type { CommandDefinition, Load, Readers, Uses } from './definition.js'
+import type { CommandDefinition, Load, Priority, Readers, Uses } from './definition.js'
 
 /** The tags of a put without a ttl, and of a delete. */
 export const PUT = 1
@@ -110,6 +110,8 @@ const needsTime = (op: TxnOp): boolean => factOf(operationOf(op).needsTime, op)
 const addWork = (work: number, op: TxnOp): number => work + factOf(operationOf(op).work, op)
 const workOf = (ops: readonly TxnOp[]): number => ops.reduce(addWork, 0)
 const isOfCron = (op: TxnOp): boolean => (op.type === 'put' || op.type === 'delete' || op.type === 'get') && hasPrefix(op.key, CRON_ROWS)
+/** The rows of recipes, whose keys begin with a zero byte, do not count. They are rarely large. */
+const getsValue = (op: TxnOp): boolean => op.type === 'get' && op.withoutValue !== true && op.key[0] !== 0
 
 function setOf (txn: TxnCommand): number {
   const ofComparisons = txn.compare.some(({ target }) => target === 'counter') ? NEEDED_SETS.boundedCounters : 1
@@ -118,9 +120,14 @@ function setOf (txn: TxnCommand): number {
 
 function loadOfTxn (txn: TxnCommand, byteWork: number): Load {
   const work = 1 + txn.compare.length + Math.max(workOf(txn.then), workOf(txn.else))
-  if (work + byteWork <= MAX_ENDING_TXN_WORK && txn.then.some(({ type }) => type === 'ack')) return { work, priority: 'ending' }
-  const isCron = work + byteWork <= MAX_CRON_TXN_WORK && txn.then.length > 0 && txn.then.every(isOfCron) && txn.else.every(isOfCron)
-  return { work, priority: isCron ? 'cron' : 'plain' }
+  // A few bytes of such a command may ask for megabytes. The windows soon grow if the values are small.
+  const resultWork = txn.then.some(getsValue) || txn.else.some(getsValue) ? RANGE_WORK : 0
+  return { work: work + resultWork, priority: priorityOf(txn, work + byteWork) }
+}
+
+function priorityOf (txn: TxnCommand, work: number): Priority {
+  if (work <= MAX_ENDING_TXN_WORK && txn.then.some(({ type }) => type === 'ack')) return 'ending'
+  return work <= MAX_CRON_TXN_WORK && txn.then.length > 0 && txn.then.every(isOfCron) && txn.else.every(isOfCron) ? 'cron' : 'plain'
 }
 
 function txnNeedsTime (txn: TxnCommand): boolean { return txn.then.some(needsTime) || txn.else.some(needsTime) }

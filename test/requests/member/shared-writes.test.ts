@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { NotLeaderError } from '../../../src/errors.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../src/kv/index.js'
+import { MAX_TXN_READ } from '../../../src/kv/commands/kv-types.js'
 import { leaderQueue } from '../../node/support/leader-queue.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
+import type { TxnOp } from '../../../src/kv/commands/kv-types.js'
 import type { LeaderQueue } from '../../../src/requests/member/leader-queue.js'
 import type { Proposed } from '../../../src/requests/protocol/proposed.js'
 
@@ -51,6 +53,31 @@ describe('writes that reach a leader together', () => {
     await ends
     expect(Math.max(...log.map(entry => decodeBundle(entry).length))).toBe(MAX_BUNDLE_COMMANDS - MAX_BUNDLE_COMMANDS % 1_500)
     expect((await appended([put(1, 400), put(2, 400), put(3, 400)], 1_024)).log.map(isBundle)).toEqual([true, false])
+  })
+
+  /** Returns the number of commands in each entry, for a burst of transactions that take no time to apply. */
+  async function entriesOfBurst (then: TxnOp[], otherwise: TxnOp[] = []): Promise<number[]> {
+    const { queue, log, clock } = leader()
+    const txn = encodeKvCommand({ type: 'txn', compare: [], then, else: otherwise })
+    const ends = Promise.all(Array.from({ length: 1_000 }, () => add(queue, txn)))
+    await clock.advance(100)
+    await ends
+    return log.map(entry => isBundle(entry) ? decodeBundle(entry).length : 1)
+  }
+
+  const key = Uint8Array.of(1)
+  it.each<[string, TxnOp[], TxnOp[]]>([
+    ['get', [{ type: 'get', key }], []],
+    ['get in else', [], [{ type: 'get', key }]],
+    ['scan', [{ type: 'scan', from: key, limit: 10 }], []]
+  ])('cannot read much before their cost is known, and share large entries once it is: %s', async (_what, then, otherwise) => {
+    const counts = await entriesOfBurst(then, otherwise)
+    expect(counts[0] * MAX_TXN_READ).toBeLessThanOrEqual(64 * 2 ** 20)
+    expect(Math.max(...counts)).toBeGreaterThan(100)
+  })
+
+  it('share a large entry at once if they read no value', async () => {
+    expect((await entriesOfBurst([{ type: 'get', key, withoutValue: true }]))[0]).toBeGreaterThan(100)
   })
 
   it('grant each lease for its own caller', async () => {
