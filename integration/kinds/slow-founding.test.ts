@@ -1,8 +1,12 @@
+import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
+import { DEFAULT_BOOTSTRAP_MS } from '../../src/api/options.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { keepingWarnings, Nodes, WAIT } from './kinds.js'
 
 const NS = '/raft/shop'
+/** The wait of the mode `auto`, and most of the two seconds by which a founding may be longer without a warning. */
+const EXPECTED_MS = DEFAULT_BOOTSTRAP_MS + 1_500
 const listen = ['/ip4/127.0.0.1/tcp/0']
 
 describe.concurrent.each(KINDS)('a node of %s in the default mode', kind => {
@@ -11,9 +15,15 @@ describe.concurrent.each(KINDS)('a node of %s in the default mode', kind => {
     const lines: string[] = []
     const founder = await nodes.add(kind, 'a', { listen, logger: keepingWarnings(lines) })
     const other = await nodes.add(kind, 'b', { logger: keepingWarnings(lines) })
+    // A busy machine may take longer than expected, and a warning is right then.
+    const overdue = setTimeout(EXPECTED_MS)
     const cluster = await founder.join(NS)
-    await Promise.all([cluster.set('k', 'v'), other.client(NS).set('k', 'v')])
-    expect(lines.filter(line => /formed|wait/.test(line))).toEqual([])
+    const written = Promise.all([cluster.set('k', 'v'), other.client(NS).set('k', 'v')])
+    await Promise.race([written, overdue])
+    const early = [...lines]
+    await written
+    expect(early.filter(line => /formed|wait/.test(line))).toEqual([])
+    expect(lines.filter(line => /No reachable peer/.test(line))).toEqual([])
   })
 
   it('warns if it waits for longer than its timeout', async () => {

@@ -25,7 +25,7 @@ export class FormingWait {
    */
   async whenFormed (notice: FormingNotice, options: ClientRequestOptions, retry: (meet: Attempt<void>) => Promise<void>): Promise<void> {
     const { signal, at } = options
-    const { group, init: { clock, options: { attemptMs } } } = this.parts
+    const { group, outage, init: { clock, options: { attemptMs } } } = this.parts
     let forming: NotFormedError | undefined
     const describe = (): string | undefined => forming === undefined ? undefined : `A client waits for its group. ${forming.message}`
     // A client does not know the options of the founders, so it expects the defaults.
@@ -38,6 +38,7 @@ export class FormingWait {
         if (!(error instanceof NotFormedError)) throw error
         if (forming === undefined) this.#waiting++
         forming = error
+        outage?.forming()
         await pause(clock, FORMING_POLL_MS, signal ?? this.parts.signal)
       }
     }

@@ -44,6 +44,9 @@ export class OutageWatch {
     if (state !== 'later') outage.state = state
   }
 
+  /** Call it when a peer has responded that the group is forming. That is no outage, and a long founding has a warning of its own. */
+  forming (): void { if (this.#outage?.state === 'young') this.#outage = undefined }
+
   served (byLeader: boolean): void {
     const outage = this.#outage
     if (outage === undefined || (outage.needsLeader && !byLeader && this.init.clock.now() - outage.failedAt < OUTAGE_NOTICE_MS)) return

@@ -3,6 +3,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import { ForeignClusterError, NoLeaderError } from '../../../src/errors.js'
 import { Deadlines } from '../../../src/base/async/signals.js'
+import { OutageNotice } from '../../../src/base/outage-notice.js'
 import { FormingNotice } from '../../../src/mesh/peers/forming-notice.js'
 import { PeerWatch } from '../../../src/mesh/peer-watch.js'
 import { hex } from '../../../src/base/bytes.js'
@@ -55,6 +56,7 @@ function setup (peers: Peer[], clusterId?: Uint8Array, options?: ClientOptions, 
     clusterId,
     options: resolveClientOptions(options),
     formingNotice: warn === undefined ? undefined : new FormingNotice(new Deadlines(clock), warn),
+    outages: warn === undefined ? undefined : new OutageNotice(clock, warn),
     clock,
     random: () => 0.5,
     newId: () => '0123456789abcdef',
@@ -164,6 +166,18 @@ describe('the group of a client', () => {
     await run(clock, written)
     expect(a.written).toHaveLength(1)
     expect(warn.mock.calls).toEqual([[expect.stringContaining('/raft/t has not formed yet on peer')]])
+  })
+
+  it('counts as out of service once the peer at which it was forming is gone', async () => {
+    const a = await makePeer()
+    const warn = vi.fn()
+    const { clock, client } = setup([a], undefined, undefined, warn)
+    const first = client.set('k', 'v')
+    await clock.advance(500)
+    a.answer = () => { throw new RequestLostError('cannot be dialled', false) }
+    await expect(run(clock, first)).rejects.toMatchObject({ outcome: 'refused' })
+    await expect(run(clock, client.set('k', 'v'))).rejects.toMatchObject({ outcome: 'refused' })
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('A client of /raft/t has waited for 11 s')]])
   })
 
   it('is not waited for beyond the timeout if no peer responds', async () => {
