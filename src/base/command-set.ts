@@ -30,8 +30,9 @@ import type { Configuration } from '../raft/types.js'
  *     The floors of versions and of appended keys, and appended keys that are text. Writes that keep the lease or the expiry of their key.
  *     Ids that count as long as their item is in the queue. Appends with a ttl. Bounds of increments, and comparisons of counters.
  *     Offers, by which a voter commits before its leader.
+ * 16. The features that `NEEDED_SETS` gives this number.
  */
-export const COMMAND_SET = 15
+export const COMMAND_SET = 16
 
 /** The command set of 0.7.0, which every running node knows. No leader serves with an older one, so only stored data has those. */
 export const LEAST_COMMAND_SET = 14
