@@ -128,7 +128,7 @@ describe('a running node', () => {
     expect(call('doubleBarrier', 'd', 2, { ttl: 1_000 })).toThrow(/"ttl".* enter\(\)/)
     expect(call('namedBarrier', 'b', { ttl: 1_000 })).toThrow(/"ttl".* hold\(\)/)
     expect(call('queue', 'q', { maxAttempts: undefined })).not.toThrow()
-    expect(['a', 'b'].map(cluster.queue, cluster).map(({ name }) => name)).toEqual(['a', 'b'])
+    expect(call('queue', 'q', 5)).toThrow(/^queue\(\) takes no options, got 5/)
   })
 
   it('refuses an option that a call would ignore', async () => {

@@ -61,6 +61,14 @@ export function parseDuration (text: string): number | undefined {
   return Number.isFinite(ms) ? Number(ms.toFixed(3)) : undefined
 }
 
+export const YEAR_MS = 365 * 86_400_000
+
+/**
+ * Returns whether a number of ms is rather a date, from 2001 to 2065, than a duration of 31 to 95 years. Programs write whole years for a
+ * very long time, so those are durations.
+ */
+export const looksLikeDate = (ms: number): boolean => ms >= 1e12 && ms < 3e12 && ms % YEAR_MS !== 0
+
 /**
  * Returns the number of an age without a unit that was probably not meant in ms: less than a minute, or whole days in seconds, as BullMQ
  * counts. Otherwise it returns undefined.

@@ -2,7 +2,7 @@ import { isLargeAnswer } from '../requests/protocol/answer-size.js'
 import { InvalidArgumentError, UnavailableError } from '../errors.js'
 import { checkMachineVersion, machineVersionOf } from '../base/machine-version.js'
 import { forCaller, traceCalls, traceStream } from '../base/caller-stack.js'
-import { checkOptionNames, checkSignal } from '../base/arguments.js'
+import { checkOptions, checkSignal } from '../base/arguments.js'
 import { copyOf } from '../base/bytes.js'
 import { backupStream } from '../backup/backup.js'
 import { availabilityOf, knowsCutOff } from '../requests/member/availability.js'
@@ -151,7 +151,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get #share (): Share { return this.host.node.scheduler.serving(this.namespace) }
 
   async apply (command: Uint8Array, options?: WriteOptions & ApplyOptions): Promise<Proposed> {
-    checkOptionNames(options, 'apply', ['signal', 'forward', 'needsVersion', 'timeoutMs'])
+    checkOptions(options, ['signal', 'forward', 'needsVersion', 'timeoutMs'], 'the options of apply')
     checkCommand(command, this.host.options.limits)
     if (this.host.options.machine === undefined) {
       throw new InvalidArgumentError(`${this.namespace} has the built-in KV: use set, delete or batch; ` +
@@ -247,7 +247,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async barrier (options?: AbortOptions): Promise<number> {
-    checkOptionNames(options, 'barrier')
+    checkSignal(options, 'barrier')
     try {
       if (this.#isStarting) await this.#whenStarted(options)
       return await this.#reads.barrier(options ?? undefined)
@@ -274,7 +274,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
-    checkOptionNames(options, 'backup')
+    checkSignal(options, 'backup')
     const { namespace, host: { snapshots, options: { keys, poolSettings } } } = this
     const takeSnapshot = async (): Promise<SnapshotReader> => {
       if (this.#isStarting && !this.#member.isDirectoryLost) await this.#whenStarted(options)
@@ -289,7 +289,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   state (): ClusterState { return this.#member.state }
 
   async waitForLeader (options?: AbortOptions): Promise<PeerId> {
-    checkOptionNames(options, 'waitForLeader')
+    checkSignal(options, 'waitForLeader')
     // No timeout: a group that is forming may take longer than any one request should.
     return await this.#member.whenLeader(Infinity, options?.signal)
   }
@@ -300,7 +300,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async joinVoter (options?: AbortOptions): Promise<VoteResult> {
-    checkOptionNames(options, 'joinVoter')
+    checkSignal(options, 'joinVoter')
     if (this.#isStarting) await this.#whenStarted(options)
     const { timeoutMs, signal } = this.#requestOptions(options)
     const { host, namespace } = this
@@ -339,7 +339,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async raiseMachineVersion (version: number, options?: AbortOptions): Promise<void> {
-    checkOptionNames(options, 'raiseMachineVersion')
+    checkSignal(options, 'raiseMachineVersion')
     const { reads, log, options: { machine, machineVersion: known = 0 } } = this.host
     if (machine === undefined) throw new InvalidArgumentError(`${this.namespace} has the built-in KV, which has no version to raise`)
     if (checkMachineVersion(version, 'version') > known) {
@@ -353,7 +353,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
-    checkOptionNames(options, 'transferLeadership')
+    checkSignal(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.transfer(peer, { ...this.#requestOptions(options), hasDefaultTimeout: true })
@@ -428,7 +428,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async close (options?: AbortOptions): Promise<void> {
-    checkOptionNames(options, 'close')
+    checkSignal(options, 'close')
     await this.host.close(options)
   }
 

@@ -1,6 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { checkReady } from '../api/ready-options.js'
-import { checkBoolean, checkOptions, checkSignal, checkOptionNames } from '../base/arguments.js'
+import { checkBoolean, checkOptions, checkSignal } from '../base/arguments.js'
 import { systemClock } from '../base/async/clock.js'
 import { rethrowFor, traceCalls } from '../base/caller-stack.js'
 import { GuardedEmitter } from '../base/guarded-emitter.js'
@@ -42,9 +42,9 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
   }
 
   async stop (options: StopOptions = {}): Promise<void> {
-    checkOptionNames(options, 'stop', ['leave', 'onProgress'])
-    const leave = Boolean(options.leave)
-    const onProgress = typeof options.onProgress === 'function' ? options.onProgress : undefined
+    checkOptions(options, ['leave', 'onProgress'], 'the options of stop')
+    const leave = checkBoolean(options.leave, false, 'leave')
+    const { onProgress } = checkReady({ onProgress: options.onProgress })
     if (this.#stopped === undefined) this.#leaves = leave
     await (this.#stopped ??= this.stopOnce(leave, onProgress))
     if (!leave || this.#leaves) return

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
-import { checkOptionNames } from '../../base/arguments.js'
+import { checkOptions } from '../../base/arguments.js'
 import { systemClock } from '../../base/async/clock.js'
 import { withSummary } from '../../base/print-as.js'
 import { InvalidArgumentError, isError, messageOf } from '../../errors.js'
@@ -29,7 +29,7 @@ export interface BareServer {
 export async function createBareServer ({ tls: content, tlsFiles }: HttpServerOptions, settings: ServerOptions): Promise<BareServer> {
   const files = tlsFiles === undefined ? undefined : await CertificateFiles.open(tlsFiles)
   const tls = content === undefined ? files?.first : checkPair(content)
-  checkOptionNames(content, 'tls', ['cert', 'key'])
+  checkOptions(content, ['cert', 'key'], 'the option tls')
   if (tls !== undefined) warnOfDates(tls, systemClock.wall())
   const secure = tls === undefined ? undefined : createTlsServer({ ...settings, ...tls })
   const server = secure ?? createServer(settings)

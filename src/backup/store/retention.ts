@@ -1,5 +1,5 @@
-import { checkDuration, checkInteger, checkOptions } from '../../base/arguments.js'
-import { doubtfulAge } from '../../base/values.js'
+import { checkDuration, checkInteger, checkOptions, quote } from '../../base/arguments.js'
+import { doubtfulAge, parseNumber } from '../../base/values.js'
 import { InvalidArgumentError } from '../../errors.js'
 import type { Duration } from '../../base/values.js'
 
@@ -21,8 +21,12 @@ export function resolveKeep (keep: BackupKeep, what = 'keep'): Retention {
   const most = Number.MAX_SAFE_INTEGER
   const countOf = (value: unknown, name: string): Retention => ({ count: checkInteger(value, 1, most, name) })
   const ageOf = (value: unknown, name: string): Retention => ({ age: checkDuration(value, 0, name, { min: 1, max: most }) })
-  // Digits alone are a count also in a text. As an age they would be ms, and delete nearly everything.
-  if (typeof keep === 'string') return /^\s*[\d.]+\s*$/.test(keep) ? countOf(Number(keep), what) : ageOf(keep, what)
+  // Digits alone are a count also in a text. `+30` may be a count, or days as `find` writes them.
+  if (typeof keep === 'string' && /^\s*[\d.]+\s*$/.test(keep)) return countOf(Number(keep), what)
+  if (typeof keep === 'string' && parseNumber(keep) !== undefined) {
+    throw new InvalidArgumentError(`${what} is ${quote(keep)}: write digits alone for a count, such as 30, or an age with a unit, such as 30d`)
+  }
+  if (typeof keep === 'string') return ageOf(keep, what)
   if (typeof keep === 'number') return countOf(keep, what)
   checkOptions(keep, ['count', 'age'], what)
   const { count, age } = keep ?? {}

@@ -1,6 +1,6 @@
 import { CompactedError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
-import { checkInteger, checkOptions, toBytes, checkOptionNames } from '../../base/arguments.js'
+import { checkInteger, checkOptions, checkSignal, toBytes } from '../../base/arguments.js'
 import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-rows.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { Listening } from './event-log-listening.js'
@@ -102,7 +102,7 @@ export class EventLog {
 
   /** Returns the index of the newest event. 0 if there never was one. */
   async lastIndex (options?: AbortOptions): Promise<number> {
-    checkOptionNames(options, 'lastIndex')
+    checkSignal(options, 'lastIndex')
     const { signal } = options ?? {}
     for await (const row of scanRows(this.#context.kv, { prefix: this.#keys.events, reverse: true, limit: LAST, keysOnly: true, signal })) {
       const index = indexOf(this.#keys, row)
@@ -126,7 +126,7 @@ export class EventLog {
 
   /** Deletes all events before an index. */
   async trim (before: number, options?: AbortOptions): Promise<void> {
-    checkOptionNames(options, 'trim')
+    checkSignal(options, 'trim')
     checkInteger(before, 0, Number.MAX_SAFE_INTEGER, 'before')
     // Never beyond the last event. Otherwise the next event would count as trimmed, and readers that are up to date would get an error.
     await this.#trimThrough(Math.min(before - 1, await this.lastIndex({ signal: options?.signal })), options?.signal)

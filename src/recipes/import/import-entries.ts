@@ -1,6 +1,6 @@
 import { isBytes } from '../../base/realms.js'
 import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../errors.js'
-import { checkBoolean, checkDuration, checkOptionNames, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
+import { checkBoolean, checkDuration, checkOptions, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
 import { parseNumber } from '../../base/values.js'
 import { isUnixSeconds } from '../shared/unix-seconds.js'
@@ -49,7 +49,7 @@ const PLAUSIBLE_TTL_MS = 10_000
 export async function importEntries (
   target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<EntryToImport>, options: ImportOptions = {}
 ): Promise<number> {
-  checkOptionNames(options, 'importEntries', ['ignoreTtl', 'onTtls', 'onProgress', 'signal'])
+  checkOptions(options, ['ignoreTtl', 'onTtls', 'onProgress', 'signal'], 'the options of importEntries')
   const { signal, onProgress, onTtls = () => {} } = options
   const ignoreTtl = checkBoolean(options.ignoreTtl, false, 'ignoreTtl')
   if (typeof onTtls !== 'function') throw new InvalidArgumentError(`onTtls must be a function, got ${describe(onTtls)}`)

@@ -1,6 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { InvalidArgumentError, LockLostError } from '../../errors.js'
-import { checkOptions, toBytes, checkOptionNames } from '../../base/arguments.js'
+import { checkOptions, checkSignal, toBytes } from '../../base/arguments.js'
 import { byteString, copyOf, equalBytes } from '../../base/bytes.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { WaitQueue } from './wait-queue.js'
@@ -100,7 +100,7 @@ class HeldLeadership extends HeldTicket implements Leadership {
   }
 
   async proclaim (value: Value, options?: AbortOptions): Promise<void> {
-    checkOptionNames(options, 'proclaim')
+    checkSignal(options, 'proclaim')
     const bytes = toBytes(value, 'The value of a leader')
     // Proclamations are written one after the other, because each one compares the revision of the previous write.
     const writing = this.#proclaiming.then(async () => { await this.#write(bytes, options?.signal) })

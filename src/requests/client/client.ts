@@ -35,7 +35,7 @@ import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { copyResponseBytes, freeWhenWritten } from '../../wire/index.js'
 import { reasonOf } from '../../base/failures.js'
-import { checkOptionNames, checkSignal } from '../../base/arguments.js'
+import { checkOptions, checkSignal } from '../../base/arguments.js'
 import { printAs } from '../../base/print-as.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -245,7 +245,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async barrier (options?: CallOptions): Promise<number> {
-    checkOptionNames(options, 'barrier', CALL_OPTIONS)
+    checkOptions(options, CALL_OPTIONS, 'the options of barrier')
     try {
       this.context.signal.throwIfAborted()
       return await this.#reads.barrier(options ?? undefined)
@@ -268,7 +268,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async members (options?: CallOptions): Promise<RemoteMembers> {
-    checkOptionNames(options, 'members', CALL_OPTIONS)
+    checkOptions(options, CALL_OPTIONS, 'the options of members')
     const { members, clusterId, configurationIndex, leader, term, provisional } = await this.#requests.request('members', { members: {} },
       (response, peer) => requireField(response.memberList, 'a list of members', peer), this.#route(options))
     return readable('a list of members', () => ({
@@ -285,7 +285,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async stats (options: AbortOptions & { member?: PeerId | string } = {}): Promise<ClusterStats> {
-    checkOptionNames(options, 'stats', ['signal', 'member'])
+    checkOptions(options, ['signal', 'member'], 'the options of stats')
     const { member, signal } = options
     const at = member === undefined ? undefined : checkPeer(member, 'member')
     const { json } = await this.#requests.request('stats', { stats: {} },
@@ -294,14 +294,14 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async policy (options?: CallOptions): Promise<GroupPolicy> {
-    checkOptionNames(options, 'policy', CALL_OPTIONS)
+    checkOptions(options, CALL_OPTIONS, 'the options of policy')
     const { text } = await this.#requests.request('policy', this.#inNameOfPool({ readPolicy: {} }),
       (response, peer) => requireField(response.policy, 'a policy', peer), this.#route(options))
     return readable('a policy', () => viewPolicy(decodePolicy(text)))
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
-    checkOptionNames(options, 'backup')
+    checkSignal(options, 'backup')
     const { namespace } = this
     const { keys } = this.#init.options
     return traceStream(backupStream({ namespace, keys, takeSnapshot: async () => await this.#takeSnapshot(options) }), options)
@@ -359,7 +359,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
-    checkOptionNames(options, 'transferLeadership')
+    checkSignal(options, 'transferLeadership')
     const transfer = to === undefined ? {} : { peer: checkPeer(to, 'to').toString() }
     await this.#administer('a transfer of leadership', { transfer }, readIndex, { signal: options?.signal, write: true })
   }
@@ -408,7 +408,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async joinVoter (options?: CallOptions & { incarnation?: string }): Promise<VoteResult> {
-    checkOptionNames(options, 'joinVoter', [...CALL_OPTIONS, 'incarnation'])
+    checkOptions(options, [...CALL_OPTIONS, 'incarnation'], 'the options of joinVoter')
     const route = this.#route(options)
     for (let tries = 1; ; tries++) {
       const { clusterId, configurationIndex } = await this.members({ signal: options?.signal, peer: options?.peer })
@@ -428,7 +428,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async exchangePeers (options?: CallOptions): Promise<Array<{ peer: PeerId, addresses: Multiaddr[] }>> {
-    checkOptionNames(options, 'exchangePeers', CALL_OPTIONS)
+    checkOptions(options, CALL_OPTIONS, 'the options of exchangePeers')
     const { peers } = await this.#requests.request('exchangePeers', { exchangePeers: { peers: [], serving: false } },
       (response, peer) => requireField(response.peerList, 'a list of peers', peer), this.#route(options))
     const found = await Promise.all(peers.map(async (info: PeerInfo) => {

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, LeaseNotFoundError } from '../../errors.js'
-import { checkOptionNames } from '../../base/arguments.js'
+import { checkOptions } from '../../base/arguments.js'
 import { forCaller } from '../../base/caller-stack.js'
 import { isBytes, isPromise } from '../../base/realms.js'
 import { neededVersion } from '../../base/machine-version.js'
@@ -171,7 +171,7 @@ export class GatheredWrites {
 
 /** Carries out `Client.apply`. Only the members know the limits and the state machine, so they check the command. */
 export async function applyAsClient (writes: GatheredWrites, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
-  checkOptionNames(options, 'apply', ['signal', 'peer', 'needsVersion', 'timeoutMs'])
+  checkOptions(options, ['signal', 'peer', 'needsVersion', 'timeoutMs'], 'the options of apply')
   if (!isBytes(command)) throw new InvalidArgumentError('The command must be a Uint8Array')
   try {
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.

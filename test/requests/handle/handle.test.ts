@@ -57,7 +57,7 @@ describe('the signal of a call', () => {
   const kv = new Untouched()
 
   it('must be an AbortSignal', async () => {
-    await expect(kv.get('k', { signal: new AbortController() as never })).rejects.toThrow('signal in the options of a read must be an AbortSignal, got an object')
+    await expect(kv.get('k', { signal: new AbortController() as never })).rejects.toThrow('signal in the options of a read must be an AbortSignal, got an AbortController')
   })
 
   it('can be the same for many calls, without a warning about a leak', async () => {
