@@ -46,7 +46,8 @@ export const NEEDED_SETS = {
   machineKind: 8, sequenceFloor: 9, itemTimes: 10, uncountedTimes: 11, recoveryVerdicts: 11, deadRules: 12, fingerprints: 13,
   streamedSnapshots: 14,
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
-  boundedCounters: 15, offers: 15
+  boundedCounters: 15, offers: 15,
+  heldTickets: 16
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

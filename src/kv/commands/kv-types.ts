@@ -328,7 +328,7 @@ export type RefusalReason =
   | 'unknown-command' | 'malformed'
   | 'no-such-lease' | 'no-such-session' | 'too-many-leases' | 'lease-full' | 'too-many-keys' | 'session-full' | 'answer-forgotten'
   | 'future-revision' | 'queue-full' | 'not-held' | 'too-large' | 'too-many-ranges' | 'too-many-own-leases'
-  | 'not-a-number' | 'overflow' | 'quota-exceeded' | 'out-of-bounds'
+  | 'not-a-number' | 'overflow' | 'quota-exceeded' | 'out-of-bounds' | 'held'
 
 /** The result of a command. */
 export type KvResult =

@@ -6,6 +6,7 @@ import { Input, Output } from '../commands/kv-bytes.js'
 import { CRON_ROWS } from '../commands/kv-types.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
+import { harmsTicket } from '../rules/held-tickets.js'
 import { adoptQueueId, adoptQueueSetting, adoptSequences } from '../rules/queue.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
 import { runDelete, written } from '../rules/write-row.js'
@@ -48,14 +49,15 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
       [PUT_LEASED]: input => ({ type: 'put', lease: readLease(input), key: input.key(), value: input.rest() }),
       66: input => ({ type: 'put', ttl: readTtl(input), key: input.key(), value: input.rest() })
     },
-    run: (view, command, context) => written(context, runPut(view, command, context))
+    run: (view, command, context) => written(context, harmsTicket(view, command, context) ? 'held' : runPut(view, command, context))
   },
   delete: {
     ...OPERATIONS.delete, obeysQuota: false, grantsLease: false, leases: noLeases, checksFirst: true, load: ONE_ITEM,
     write: (out, { key }) => out.byte(DELETE).raw(key),
     read: { [DELETE]: input => ({ type: 'delete', key: input.filled(input.rest()) }) },
-    run: (view, { key }, context) => {
-      runDelete(view, key, context)
+    run: (view, command, context) => {
+      if (harmsTicket(view, command, context)) return { ok: false, reason: 'held' }
+      runDelete(view, command.key, context)
       return written(context)
     }
   },

@@ -65,7 +65,7 @@ const OP_READERS = readersByTag<TxnOpResult>(Object.values(OPERATIONS).map(({ re
 const REASONS: readonly RefusalReason[] = [
   'unknown-command', 'malformed', 'no-such-lease', 'no-such-session', 'too-many-leases', 'lease-full', 'too-many-keys', 'session-full',
   'answer-forgotten', 'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases',
-  'not-a-number', 'overflow', 'quota-exceeded', 'out-of-bounds'
+  'not-a-number', 'overflow', 'quota-exceeded', 'out-of-bounds', 'held'
 ]
 
 const damaged = (what: string): CodecError => new CodecError(`a result is not valid: ${what}`)

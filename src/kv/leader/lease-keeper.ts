@@ -35,7 +35,7 @@ export interface LeasingGroup {
 
 export interface LeaseKeeperInit {
   readonly namespace: string
-  readonly state: Pick<KvState, 'leaseClaim' | 'leaseKeyCount' | 'leases' | 'observe'>
+  readonly state: Pick<KvState, 'leaseClaim' | 'leaseKeyCount' | 'leasePeer' | 'leases' | 'observe'>
   readonly group: LeasingGroup
   readonly clock: Clock
   readonly heartbeatMs: number
@@ -178,7 +178,7 @@ export class LeaseKeeper {
 
   async #extend (leadership: Leadership, id: number, arrived: number): Promise<LeaseTime> {
     for (;;) {
-      const lease = leadership.leases.get(id)
+      const lease = this.#hasLostTicket(id) ? undefined : leadership.leases.get(id)
       if (lease?.ending === undefined) {
         if (lease !== undefined) lease.deadline = Math.max(lease.deadline, arrived + lease.ttl)
         return this.#view(id, lease)
@@ -187,6 +187,12 @@ export class LeaseKeeper {
       this.#check(leadership)
     }
   }
+
+  /**
+   * Before command set 16, a program can delete the key of a ticket. Its lease is then not renewed, so that the holder stops. Only the
+   * lease of a ticket names a peer.
+   */
+  #hasLostTicket (id: number): boolean { return this.init.state.leasePeer(id) !== undefined && this.init.state.leaseKeyCount(id) === 0 }
 
   #view (id: number, lease: Kept | undefined): LeaseTime {
     return { id, ttl: lease?.ttl ?? 0, remaining: lease === undefined ? 0 : Math.max(0, lease.deadline - this.init.clock.now()) }

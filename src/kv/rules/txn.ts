@@ -5,6 +5,7 @@ import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-t
 import { takeAppendedKey } from './appended-keys.js'
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
 import { runPut, setDueTime } from './expiry.js'
+import { harmsTicket, isHeldTicket } from './held-tickets.js'
 import { counterOf } from './increment.js'
 import { QueueOperations } from './queue.js'
 import { deleteFound, putKey, runDelete } from './write-row.js'
@@ -24,6 +25,7 @@ export function * batchSteps (view: View, ops: readonly KvOp[], context: Command
   for (let i = 0; i < ops.length; i++) {
     if (mayPauseAt(i)) yield
     const op = ops[i]
+    if (harmsTicket(view, op, context)) return { ok: false, reason: 'held' }
     if (op.type === 'delete') runDelete(view, op.key, context)
     else {
       const reason = runPut(view, op, context)
@@ -52,6 +54,7 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
   if (ops.length > FEW_OPS) new QueueOperations(view, context).load(ops)
   for (const op of ops) {
     if (mayPauseAt(results.length)) yield
+    if (harmsTicket(view, op, context, ops)) return { ok: false, reason: 'held' }
     run.position = results.length
     const running = ruleOf(op).run(run, op)
     const result = isSteps(running) ? yield * running : running
@@ -159,6 +162,7 @@ export class TxnRun {
     if (typeof rows === 'string') return rows
     for (const [i, row] of rows.entries()) {
       if (mayPauseAt(i)) yield
+      if (isHeldTicket(row, this.context)) return 'held'
       deleteFound(this.view, row.key, row, this.context)
     }
     return { type: 'delete', deleted: rows.length }

@@ -1,5 +1,5 @@
-import { concat, equalBytes, hex, prefixEnd } from '../../base/bytes.js'
-import { u64 } from '../../base/codec.js'
+import { equalBytes, hex, prefixEnd } from '../../base/bytes.js'
+import { ticketKey } from './held-tickets.js'
 import { grant } from './leases.js'
 import { revoke } from './revoke.js'
 import { putKey } from './write-row.js'
@@ -13,9 +13,6 @@ export const MAX_LISTED_VALUE = 16
 export const FEW_TICKETS = 4
 
 const NOTHING = new Uint8Array(0)
-
-/** Returns the key of the ticket that belongs to a lease. */
-const ticketKey = (prefix: Uint8Array, lease: number): Uint8Array => concat(prefix, u64(lease))
 
 /** Runs a join. The caller undoes the changes of one that is refused. */
 export function joinWaitQueue (view: View, command: CommandOf<'line-join'>, context: CommandContext): KvResult {

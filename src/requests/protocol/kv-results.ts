@@ -38,6 +38,8 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
     'read the data to find out what it did'),
   'future-revision': () => new InvalidArgumentError('There is no such revision yet: compact only up to the latest one'),
   'queue-full': () => new BusyError('The queue is full: wait until items are acknowledged, or discard dead letters'),
+  held: () => new InvalidArgumentError('The key of a lock, a permit, a leadership or a double barrier ends only with its lease, and ' +
+    'cannot be written or deleted: nothing was changed. Let its holder release it, or revoke its lease'),
   'not-held': () => new LockLostError('The caller does not hold it (any more): somebody else may have it')
 }
 

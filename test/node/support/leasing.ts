@@ -45,6 +45,7 @@ export class Leasing {
       state: {
         leases: () => this.leases,
         leaseKeyCount: () => this.keysPerLease,
+        leasePeer: () => undefined,
         leaseClaim: id => this.claims.get(id),
         observe: observer => { this.observers.add(observer); return () => { this.observers.delete(observer) } }
       },
