@@ -3,7 +3,7 @@
 #   podman compose -f examples/deploy/compose.yaml up --build --detach
 #   podman compose -f examples/deploy/compose.yaml exec node1 raftmesh status /raft/orders
 x-node: &node
-  image: raftmesh:0.8.0
+  image: raftmesh:0.9.0
   # The service "key" builds the image. Several builds of one tag would race.
   pull_policy: never
   restart: unless-stopped
@@ -24,7 +24,7 @@ x-node: &node
 services:
   # Creates the key at the first start. Only the user of the nodes may read it, so it is not a file of yours.
   key:
-    image: raftmesh:0.8.0
+    image: raftmesh:0.9.0
     build: { context: ../.., dockerfile: examples/deploy/Containerfile }
     entrypoint: ["sh", "-c", "test -e /var/lib/raftmesh/orders.key || raftmesh keygen --out /var/lib/raftmesh/orders.key"]
     volumes: ["key:/var/lib/raftmesh"]

@@ -76,7 +76,7 @@ spec:
         # Kubernetes lets the group read secrets. The node accepts only a key that nobody else can read.
         # The random secret closes the HTTP API to sidecars and forwarded ports.
         - name: key
-          image: raftmesh:0.8.0
+          image: raftmesh:0.9.0
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           command:
             - sh
@@ -90,7 +90,7 @@ spec:
             - { name: key, mountPath: /run/raftmesh }
       containers:
         - name: raftmesh
-          image: raftmesh:0.8.0
+          image: raftmesh:0.9.0
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
