@@ -85,17 +85,6 @@ describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
     expect((await cluster.scan({ prefix: 'kept/', ttls: true })).rows).toMatchObject([{ lease }, { ttl: expect.any(Number) }])
   })
 
-  it('a group that cannot keep an expiry saves only permanent keys', async () => {
-    const json = { error: { name: 'MembershipError', message: 'A member is too old' } }
-    await page.route(/keepTtl/, async route => { await route.fulfill({ status: 409, json }) })
-    await cluster.set('permanent', 'a')
-    for (const [key, status] of [['kept/lease', 409], ['kept/ttl', 409], ['permanent', 200]] as const) {
-      await open(key)
-      expect(await save(), key).toBe(status)
-    }
-    await page.unroute(/keepTtl/)
-  })
-
   it('says that a change may have happened if a node does not know the login', async () => {
     const json = { error: { name: 'NotAuthorizedError', message: 'The session has ended' } }
     await page.route(/keepTtl/, async route => { await route.fulfill({ status: 401, json }) }, { times: 1 })

@@ -151,11 +151,10 @@ export class Config {
 
   async list ({ prefix = '', ...options }: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
     const entries: ConfigEntry[] = []
-    let revision = Infinity
+    let revision = 0
     for await (const page of this.#context.pagesOf({ ...options, prefix: this.#heads(prefix) })) {
       entries.push(...page.rows.flatMap(row => this.#entry(row) ?? []))
-      // The pages of a member of 0.7.0 have revisions of their own.
-      revision = Math.min(revision, page.revision)
+      revision = page.revision
     }
     return { entries, revision }
   }

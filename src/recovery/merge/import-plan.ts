@@ -1,5 +1,4 @@
 import { byteString, fromByteString } from '../../base/bytes.js'
-import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { QUEUE_KEEP } from '../../kv/commands/queue-options.js'
 import { decodeExpiry, expiryKey } from '../../kv/rules/expiry.js'
 import { decodeNotes } from '../../kv/rules/queue-extras.js'
@@ -22,7 +21,7 @@ import type { Timeline } from '../../kv/rules/queue-timeline.js'
 
 /** A page of the other group's rows, and what is needed to import it. */
 export interface ImportPart {
-  /** Command set of the importing group. Before set 15, rows with a ttl that must be appended anew go to quarantine. */
+  /** Command set of the importing group. */
   readonly commandSet: number
   /** Cluster id of the other group, hex. */
   readonly source: string
@@ -142,7 +141,7 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
       const here = await own(row.key)
       const anew = await reappends.plan(here, row, ttl)
       if (anew.length > 0) {
-        then.push(...ttl === undefined || hasSet(part, NEEDED_SETS.expiringAppends) ? anew : anew.with(0, quarantined(source, row)))
+        then.push(...anew)
         continue
       }
       if (here !== undefined && await standsFor(here, row, ttl, own)) continue

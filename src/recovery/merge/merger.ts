@@ -336,7 +336,7 @@ export class Merger {
     const propose: ImporterPorts['propose'] = async commands => await group.propose(commands.map(this.init.stamp), { signal })
     const last = await this.#reader.lastRevision(other, signal)
     // A group without a write has shown no versions.
-    if (commandSetOf(group.status().configuration) >= NEEDED_SETS.keyFloors && last > 0) {
+    if (last > 0) {
       const now = this.init.clock.wall()
       await jumpVersions({ propose }, startAbove(last, now, POSITIONS, now))
     }

@@ -28,8 +28,7 @@ export interface ListInit {
 }
 
 /**
- * Returns the pages of a list, all as of the revision of the first one. A member of 0.7.0 keeps no view, and reads each page from its
- * present state.
+ * Returns the pages of a list, all as of the revision of the first one.
  *
  * @throws CompactedError if the member's view is lost, and the rest of the list has changed
  */
@@ -46,7 +45,7 @@ export async function * listPages (init: ListInit): AsyncGenerator<Answer<'rows'
       // The view is as new as the caller has asked for, so its pages need no leader.
       const page = await handle.ask({ ...plain, view, ...held && { consistency: 'stale' } }, options)
       const isComplete = !page.more || page.rows.length === left
-      const mustRepeat = held === undefined ? !wantsView && !isComplete : page.view === undefined
+      const mustRepeat = !wantsView && !isComplete
       wantsView = true
       if (page.more && page.view !== undefined) (held ??= new HeldView(init)).name = page.view
       else {

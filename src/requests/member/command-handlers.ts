@@ -19,7 +19,6 @@ import { checkPeer } from '../../api/options.js'
 import { deletedError, mayHideDeletion } from '../protocol/deletion.js'
 import { memberList } from '../protocol/group-view.js'
 import { isFirstHop } from '../protocol/leader-call.js'
-import { UNKNOWN_REQUEST } from '../protocol/outdated.js'
 import { PendingWrite } from '../protocol/pending-write.js'
 import { mayBeStale } from '../protocol/queries.js'
 import { decodeQuery, encodeResponse } from '../protocol/query-codec.js'
@@ -385,7 +384,7 @@ function checkState ({ member }: RequestHost, { clusterId }: Incoming, state: St
 /** A node that is no working member says that instead, so that the caller tries another one. */
 function refuseUnknown (host: RequestHost, request: Incoming): never {
   checkState(host, request, 'member')
-  throw new InvalidArgumentError(`${UNKNOWN_REQUEST}: upgrade this node, or ask another`)
+  throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
 }
 
 /**

@@ -13,13 +13,10 @@ export function outdatedError (feature: string, namespace: string, peers: readon
     `or do not respond: ${peers.join(', ')}. Upgrade and start them, or remove them`)
 }
 
-/** Begins the refusal of a request of a newer version. 0.7.0 searches for this text, so it must never change. */
-export const UNKNOWN_REQUEST = 'The request holds nothing that this version knows'
-
 /** The member that has refused a write. */
 export interface Refuser { readonly namespace: string, readonly peer: PeerId | undefined }
 
-/** A member of 0.7.0 refuses a command of a newer set as invalid. Returns {@link outdatedError} for that refusal, and else `error`. */
+/** An older member refuses a command of a newer set as invalid. Returns {@link outdatedError} for that refusal, and else `error`. */
 export function explainError (error: unknown, write: PendingWrite, refuser: Refuser): unknown {
   return error instanceof InvalidArgumentError && !write.isBundle ? asOutdated(error.message, write.commands[0], refuser) ?? error : error
 }

@@ -83,7 +83,7 @@ export interface Queries {
       /** Asks for no rows. True renews the view, and false closes it. */
       readonly keepsView?: boolean | undefined
     }
-    /** 0.7.0 expects `ttls` if it has asked for them. `view` names the view of a list with several pages, and 0.7.0 sends none. */
+    /** `view` names the view of a list with several pages. */
     answer: PageFreshness & { readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true, readonly view?: string }
   }
   /**

@@ -88,14 +88,14 @@ const rows: QueryCodec<'rows'> = {
     const page = { span: decodeSpan(scan), limit, keysOnly, reverse, ...ttlsField(scan.ttls), view, keepsView }
     return { type: 'rows', ...page, ...decodeRequiredFreshness(scan) }
   },
-  encodeResponse: ({ rows, more, revision, age, index, ttls, view }) => ({
-    rowList: { rows: rows.map(writeRow), more, view, ...ttlsField(ttls), freshness: { ...encodeFreshness({ revision, age }), index } }
+  encodeResponse: ({ rows, more, revision, age, index, view }) => ({
+    rowList: { rows: rows.map(writeRow), more, view, freshness: { ...encodeFreshness({ revision, age }), index } }
   }),
   decodeResponse: (response, peer, query) => {
-    const { rows, more, freshness, ttls, view } = requireField(response.rowList, 'rows', peer)
+    const { rows, more, freshness, view } = requireField(response.rowList, 'rows', peer)
     const read = rows.map(readRow)
     checkRows(read, more, query)
-    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more, view, ...ttlsField(ttls) }
+    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more, view }
   }
 }
 
@@ -147,8 +147,7 @@ const keepAlive: QueryCodec<'keepAlive'> = {
 const absorbed: QueryCodec<'absorbed'> = {
   encodeRequest: () => ({ keepAlive: { leases: [], readAbsorbed: true } }),
   decodeRequest: ({ keepAlive }) => keepAlive?.readAbsorbed === true ? { type: 'absorbed' } : undefined,
-  // Without `checksAbsorbed`, 0.7.0 would ask before each write.
-  encodeResponse: ({ revision }) => ({ leaseList: { leases: [], more: false, absorbedRevision: revision, checksAbsorbed: true } }),
+  encodeResponse: ({ revision }) => ({ leaseList: { leases: [], more: false, absorbedRevision: revision } }),
   decodeResponse: (response, peer) => ({ revision: requireField(response.leaseList, 'leases', peer).absorbedRevision ?? 0 })
 }
 

@@ -218,14 +218,3 @@ describe('configuration', () => {
     expect(history).toHaveLength(40)
   })
 })
-
-describe('a list of several pages', () => {
-  it('has the lowest revision of its pages, because a member of 0.7.0 reads each from its present state', async () => {
-    const client = world.client()
-    await world.run(config.create('a', '1'))
-    const { rows } = await world.run(client.scan({ prefix: '\0config/shop', limit: 1 }))
-    const pages = [100, 50, 70].map(revision => ({ rows, revision, more: revision !== 70 }))
-    client.ask = async () => pages.shift() as never
-    expect(await client.config('shop').list({ consistency: 'stale' })).toMatchObject({ revision: 50 })
-  })
-})

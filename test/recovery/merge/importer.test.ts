@@ -3,7 +3,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it } from 'vitest'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
-import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../src/kv/definitions/kv-command.js'
+import { decodeKvCommand, encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
 import { decodeLink } from '../../../src/kv/rules/queue-link-rows.js'
 import { decodeSequence, queueKeys } from '../../../src/kv/rules/queue-rows.js'
@@ -569,21 +569,15 @@ describe('the import of appended keys', () => {
     expect(await orders(winner)).toBe('abcdexy')
   })
 
-  it.each([[15, 'aaa', undefined], [14, 'aa', 'a']])('keeps binary names, and a ttl with command set %i', async (commandSet, all, kept) => {
+  it('keeps binary names, and a ttl', async () => {
     const { winner, loser } = await pair()
     await winner.run(put(binaryName(1), 'a'))
     await loser.run(at(9_000, encodeKvCommand({ ...put(binaryName(1), 'a'), ttl: 1_000 })))
     await loser.run(put(binaryName(2), 'a'))
     expect(await hasConflict(winner, loser)).toBe(true)
     const { propose } = winner.ports(loser)
-    await importState(winner.ports(loser, {
-      commandSet,
-      propose: async commands => {
-        for (const command of commands) expect(neededSet(decodeKvCommand(command))).toBeLessThanOrEqual(commandSet)
-        return await propose(commands.map(one => at(50, one)))
-      }
-    }), 'winner')
-    expect([await orders(winner), text(await winner.machine.get(quarantineKey(SOURCE, binaryName(1))))]).toEqual([all, kept])
+    await importState(winner.ports(loser, { propose: async commands => await propose(commands.map(one => at(50, one))) }), 'winner')
+    expect([await orders(winner), await winner.machine.get(quarantineKey(SOURCE, binaryName(1)))]).toEqual(['aaa', undefined])
     await winner.run(at(1_100, encodeKvCommand({ type: 'tick' })))
     expect(await orders(winner)).toBe('aa')
   })

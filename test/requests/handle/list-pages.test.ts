@@ -109,14 +109,6 @@ describe('a list', () => {
     const found = await rest(listPages(listOf({}, 2)), async () => { await write(kvDelete('b')) })
     expect(found.slice(1)).toEqual(['b1'])
   })
-
-  it('reads each page from the present state of a member that knows no views', async () => {
-    const pages = await begun()
-    onTheWay = query => ({ ...query, view: undefined })
-    await write(kvPut('f', '2'))
-    expect(await rest(pages)).toEqual(['c1', 'd1', 'e1', 'f2'])
-    expect(sent.slice(2).map(({ consistency }) => consistency)).toEqual(['linearizable', 'linearizable'])
-  })
 })
 
 describe('a view', () => {

@@ -159,7 +159,7 @@ describe('handleRequest', () => {
     const { host, state, readable } = fake()
     readable.mockResolvedValue({ kv: { ...state, revision: 13, rowNow: () => undefined }, age: () => 0, clock: { time: () => 500 } })
     const scan = { from: utf8('a'), limit: 1, keysOnly: true, reverse: false, consistency: 0 as never, ttls: true }
-    expect(await handleRequest(host, request({ scan }), asker)).toMatchObject({ rowList: { rows: [{ facts: { ttlMs: 1 } }], ttls: true } })
+    expect(await handleRequest(host, request({ scan }), asker)).toMatchObject({ rowList: { rows: [{ facts: { ttlMs: 1 } }] } })
   })
 
   it('refuses a request for another group with the same name, and does not run it', async () => {

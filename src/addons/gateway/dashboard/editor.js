@@ -75,14 +75,7 @@ export async function followKey (app, get, listed) {
 async function put (app, { modRevision }, key, body) {
   const send = async (headers, query) => await app.send(`kv/${inPath(key)}`, { method: 'PUT', query, body, headers })
   if (modRevision === undefined) return await send({ 'If-None-Match': '*' })
-  const seen = { 'If-Match': `"${modRevision}"` }
-  return await send(seen, { keepTtl: true }).catch(async error => {
-    if (error.kind !== 'MembershipError') throw error
-    // A group with older members cannot keep an expiry, but a permanent key has none.
-    const { rows: [row] } = await request('kv', { query: { ns: app.ns, prefix: key, limit: 1, ttls: true } })
-    if (row?.ttl !== undefined || row?.lease > 0) throw error
-    return await send(seen)
-  })
+  return await send({ 'If-Match': `"${modRevision}"` }, { keepTtl: true })
 }
 
 async function save (app, row, fields) {

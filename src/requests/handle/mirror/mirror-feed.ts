@@ -131,16 +131,8 @@ export class MirrorFeed<V> {
     if (clusterId() === undefined && consistency !== 'stale') await latestRevision(signal)
     const startedAt = momentOf(clock)
     const rows = new MirrorRows(this.init, clusterId())
-    let [oldest, newest] = [Infinity, 0]
-    for await (const page of pages(consistency, signal)) {
-      await rows.apply(page.rows, 0)
-      oldest = Math.min(oldest, page.revision)
-      newest = Math.max(newest, page.revision)
-    }
-    rows.reach(oldest)
+    for await (const page of pages(consistency, signal)) await rows.apply(page.rows, page.revision)
     if (clusterId() !== rows.clusterId) return false
-    // A member of 0.7.0 reads each page from its present state. The changes between the pages make them one revision.
-    if (oldest < newest) await this.#watchWhile(rows, async until => { await this.#catchUp(rows, newest, until) })
     signal.throwIfAborted()
     this.#rows = rows
     if (consistency !== 'stale') this.#confirmedAt = startedAt

@@ -2760,7 +2760,6 @@ export interface RowList {
   rows: Row[]
   more: boolean
   freshness?: Freshness
-  ttls?: boolean
   view?: string
 }
 
@@ -2778,10 +2777,6 @@ export namespace RowList {
 
     if (obj.freshness != null) {
       w.message(26, Freshness, obj.freshness)
-    }
-
-    if (obj.ttls != null) {
-      w.varint(32, obj.ttls ? 1 : 0)
     }
 
     if (obj.view != null) {
@@ -2811,10 +2806,6 @@ export namespace RowList {
         }
         case 3: {
           obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
-          break
-        }
-        case 4: {
-          obj.ttls = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
         case 5: {
@@ -3264,7 +3255,6 @@ export interface LeaseList {
   leases: Lease[]
   more: boolean
   absorbedRevision?: number
-  checksAbsorbed?: boolean
 }
 
 export namespace LeaseList {
@@ -3281,10 +3271,6 @@ export namespace LeaseList {
 
     if (obj.absorbedRevision != null) {
       w.varint(24, obj.absorbedRevision)
-    }
-
-    if (obj.checksAbsorbed != null) {
-      w.varint(32, obj.checksAbsorbed ? 1 : 0)
     }
   }
 
@@ -3310,10 +3296,6 @@ export namespace LeaseList {
         }
         case 3: {
           obj.absorbedRevision = (reader.varint ?? reader.wrongType())
-          break
-        }
-        case 4: {
-          obj.checksAbsorbed = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
       }
