@@ -9,7 +9,12 @@ export type Raftmesh = typeof Package
 export const checkout = process.env['RAFTMESH_CHECKOUT'] ?? ''
 
 export async function loadRaftmesh (): Promise<Raftmesh> {
-  return checkout === '' ? await import('../../../src/index.js') : await importFile<Raftmesh>(checkout, 'dist/src/index.js')
+  return await loadModule('index', async () => await import('../../../src/index.js'))
+}
+
+/** Loads a module of the tested raftmesh, by its path in src/ without the extension. `own` imports the module of this checkout. */
+export async function loadModule<T> (path: string, own: () => Promise<T>): Promise<T> {
+  return checkout === '' ? await own() : await importFile<T>(checkout, `dist/src/${path}.js`)
 }
 
 /** Loads the copy of a package that the tested raftmesh uses. `own` imports the copy of this checkout. */

@@ -1,0 +1,29 @@
+import { inspect } from 'node:util'
+import * as fc from 'fast-check'
+import type { World } from './world.js'
+
+/** One call, fault or wait of a run. `Ledger` has what the program has called, and what it has seen. */
+export type Step<Ledger extends object> = fc.AsyncCommand<Ledger, World>
+
+/** Returns a generator of steps. `fits` says whether the step can run now: if not, it is left out. */
+export function step<Ledger extends object, Drawn> (
+  name: string, drawn: fc.Arbitrary<Drawn>, run: (ledger: Ledger, world: World, drawn: Drawn) => Promise<unknown>,
+  fits: (ledger: Readonly<Ledger>, drawn: Drawn) => boolean = () => true
+): fc.Arbitrary<Step<Ledger>> {
+  return drawn.map(value => ({
+    check: ledger => fits(ledger, value),
+    run: async (ledger, world) => {
+      await run(ledger, world, value)
+      if (world.violations.length > 0) throw world.violations[0]
+    },
+    toString: () => `\n  ${name} ${inspect(value, { depth: 6, breakLength: Infinity, maxArrayLength: 12, maxStringLength: 80, compact: true })}`
+  }))
+}
+
+/** Returns `steps` that many times, so that they are drawn more often. */
+export function often<T> (times: number, ...steps: T[]): T[] { return Array.from({ length: times }, () => steps).flat() }
+
+/** Draws options, each of which may be absent. */
+export function someOf<T> (options: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<Partial<T>> {
+  return fc.record(options, { requiredKeys: [], noNullPrototype: true }) as fc.Arbitrary<Partial<T>>
+}
