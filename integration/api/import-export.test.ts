@@ -71,12 +71,24 @@ describe('import', () => {
     expect(await cluster.keys({ prefix: 'large/' })).toEqual([])
   })
 
-  it.skipIf(process.platform === 'win32')('names the links that it skips in a directory', async () => {
-    await mkdir(pathOf('tree'))
-    await writeFile(pathOf('tree/file'), 'content')
-    await symlink('file', pathOf('tree/link'))
-    expect((await run('import', pathOf('tree'), '--prefix', 'tree/')).err).toContain(`skipped ${pathOf('tree/link')}`)
-    expect(await cluster.keys({ prefix: 'tree/' })).toEqual(['tree/file'])
+  it.skipIf(process.platform === 'win32')('skips hidden names and links that lead outside, and reports each', async () => {
+    // The layout of a mounted ConfigMap, within a checkout.
+    for (const folder of ['.git', '..2027/nested', 'sub']) await mkdir(pathOf(`tree/${folder}`), { recursive: true })
+    await mkdir(pathOf('tree-other'))
+    for (const file of ['tree/.git/config', 'tree/..2027/colour', 'tree/..2027/nested/size', 'tree/sub/.env', 'tree/sub/file', 'tree-other/secret']) {
+      await writeFile(pathOf(file), file)
+    }
+    const links = {
+      '..data': '..2027', colour: '..data/colour', nested: '..data/nested', outside: '../tree-other', secret: '../tree-other/secret',
+      broken: 'nothing', self: 'self', 'sub/up': '..'
+    }
+    for (const [name, target] of Object.entries(links)) await symlink(target, pathOf(`tree/${name}`))
+    await symlink('tree', pathOf('current'))
+    const { err } = await run('import', pathOf('current'), '--prefix', 'tree/')
+    expect(await cluster.keys({ prefix: 'tree/' })).toEqual(['tree/colour', 'tree/nested/size', 'tree/sub/file'])
+    expect(await cluster.getText('tree/colour')).toBe('tree/..2027/colour')
+    expect([...err.matchAll(/^skipped .*current\/(.*?): /gm)].map(([, name]) => name))
+      .toEqual(['..2027', '..data', '.git', 'broken', 'outside', 'secret', 'self', 'sub/.env', 'sub/up'])
   })
 })
 
@@ -138,7 +150,7 @@ describe('ttls', () => {
     await cluster.set('ttl/a', '1', { ttl: HOUR })
     await cluster.set('ttl/b', '2', { ttl: HOUR })
     await cluster.set('ttl/b', 'now permanent')
-    await cluster.increment('ttl/c', 1, { ttl: 2 ** 40 })
+    await cluster.increment('ttl/c', 1, { ttl: `${2 ** 40}ms` })
     await cluster.increment('ttl/c')
     await cluster.set('ttl/d', '4', { lease: lease.id })
     expect((await run('export', pathOf('ttls.jsonl'), '--prefix', 'ttl/')).err).toContain('1 keys with a lease were left out')

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs'
-import { readdir, stat } from 'node:fs/promises'
-import { join, relative, sep } from 'node:path'
+import { lstat, readdir, realpath, stat } from 'node:fs/promises'
+import { join, sep } from 'node:path'
 import { addAbortSignal } from 'node:stream'
 import { viewBytes } from '../../base/arguments.js'
 import { systemClock } from '../../base/async/clock.js'
@@ -92,17 +92,40 @@ async function * readAhead (entries: AsyncIterable<ImportedEntry>): AsyncGenerat
 
 /** Each file becomes a key with its path inside the directory. Checks the sizes of all files before it yields the first one. */
 async function * filesIn (directory: string, { output, json }: Context): AsyncGenerator<ImportedEntry> {
-  const paths: string[] = []
-  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
-    const path = join(entry.parentPath, entry.name)
-    if (entry.isFile()) {
-      await checkFileSize(path, 'the file', MAX_VALUE_BYTES)
-      paths.push(path)
-    } else if (!entry.isDirectory()) output.err(json ? toJson({ skipped: path }) : `skipped ${path}: it is a link or a special file`)
+  const root = await realpath(directory)
+  const keys: string[] = []
+  /** `parents`: the real paths of the folder and of those on the way to it. */
+  const visit = async (folder: string, parents: readonly string[]): Promise<void> => {
+    const names = await readdir(join(directory, folder)).catch((cause: unknown) => { throw unreadable(join(directory, folder), cause) })
+    for (const name of names.sort()) {
+      const [key, path] = [folder + name, join(directory, folder, name)]
+      const found = name.startsWith('.') ? 'its name is hidden' : await targetOf(path, root, parents)
+      if (typeof found === 'string') output.err(json ? toJson({ skipped: path, reason: found }) : `skipped ${path}: ${found}`, { isResult: true })
+      else if (found.isFolder) await visit(`${key}/`, [...parents, found.path])
+      else {
+        await checkFileSize(path, 'the file', MAX_VALUE_BYTES)
+        keys.push(key)
+      }
+    }
   }
-  for (const path of paths) {
-    yield { key: relative(directory, path).split(sep).join('/'), value: await readBytes(path, 'the file', MAX_VALUE_BYTES) }
-  }
+  await visit('', [root])
+  for (const key of keys) yield { key, value: await readBytes(join(directory, key), 'the file', MAX_VALUE_BYTES) }
+}
+
+/**
+ * Returns the file or folder that a name stands for, or the reason to skip it. A link may lead to a hidden name, because Kubernetes
+ * mounts each key of a ConfigMap as a link into `..data`.
+ */
+async function targetOf (given: string, root: string, parents: readonly string[]): Promise<{ path: string, isFolder: boolean } | string> {
+  const path = await realpath(given).catch(async (cause: NodeJS.ErrnoException) => {
+    const isLink = await lstat(given).then(info => info.isSymbolicLink(), () => false)
+    if (!isLink) throw unreadable(given, cause)
+  })
+  if (path === undefined) return 'it is a link whose target cannot be found'
+  if (parents.includes(path)) return 'it is a link to a folder that contains it'
+  if (!path.startsWith(join(root, sep))) return 'it is a link to a target outside the directory'
+  const info = await stat(path)
+  return info.isFile() || info.isDirectory() ? { path, isFolder: info.isDirectory() } : 'it is a special file'
 }
 
 export const importCommands = {
@@ -114,7 +137,7 @@ export const importCommands = {
       format: { type: 'string', value: 'FORMAT', help: 'plain, such as {"key":"k","value":"v"}, etcd or consul (default: recognized)' },
       encoding: { type: 'string', value: 'NAME', help: 'encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252' },
       'ignore-field': { type: 'string', multiple: true, value: 'NAME', help: 'leave out this field of the entries (repeatable)' },
-      'ttl-unit': { type: 'string', value: 'UNIT', help: 'ms or s: the unit of the ttls that have none' },
+      'ttl-unit': { type: 'string', value: 'UNIT', help: 'ms or s: the unit of the ttls that are bare numbers' },
       ...reach
     },
     run: withClient(importData)

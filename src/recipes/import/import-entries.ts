@@ -2,7 +2,7 @@ import { isBytes } from '../../base/realms.js'
 import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkOptions, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
-import { parseNumber } from '../../base/values.js'
+import { looksLikeDate, parseNumber } from '../../base/values.js'
 import { isUnixSeconds } from '../shared/unix-seconds.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -50,11 +50,13 @@ export async function importEntries (
   target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<EntryToImport>, options: ImportOptions = {}
 ): Promise<number> {
   checkOptions(options, ['ignoreTtl', 'onTtls', 'onProgress', 'signal'], 'the options of importEntries')
-  const { signal, onProgress, onTtls = () => {} } = options
+  const { signal, onProgress = () => {}, onTtls = () => {} } = options
   const ignoreTtl = checkBoolean(options.ignoreTtl, false, 'ignoreTtl')
-  if (typeof onTtls !== 'function') throw new InvalidArgumentError(`onTtls must be a function, got ${describe(onTtls)}`)
+  for (const [name, listener] of Object.entries({ onTtls, onProgress })) {
+    if (typeof listener !== 'function') throw new InvalidArgumentError(`${name} must be a function, got ${describe(listener)}`)
+  }
   const ttls = { count: 0, shortestMs: Infinity }
-  let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: number }> = []
+  let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: Duration }> = []
   let bytes = 0
   let written = 0
   const write = async (): Promise<void> => {
@@ -68,7 +70,7 @@ export async function importEntries (
     written += batch.length
     batch = []
     bytes = 0
-    onProgress?.(written)
+    onProgress(written)
   }
   for await (const entry of entries) {
     const size = sizeOf(entry.key) + sizeOf(entry.value)
@@ -80,13 +82,13 @@ export async function importEntries (
     const [key, value] = [toKeyBytes(entry.key, 'A key'), toBytes(entry.value, 'A value')]
     if (batch.length === BATCH_ENTRIES || bytes + size > BATCH_BYTES) await write()
     const isPermanent = ignoreTtl || (entry.ttl ?? -1) === -1
-    const ttl = isPermanent ? undefined : checkTtl(entry.ttl, `The ttl of entry ${written + batch.length + 1}`)
+    const ttl = isPermanent ? undefined : checkTtl(ttlOf(entry), `The ttl of entry ${written + batch.length + 1}`)
     if (ttl !== undefined) Object.assign(ttls, { count: ttls.count + 1, shortestMs: Math.min(ttls.shortestMs, ttl) })
     const doubt = doubtAbout(entry, isPermanent)
     if (doubt !== undefined) {
       throw new InvalidArgumentError(`Cannot import entry ${written + batch.length + 1}: ${doubt}. ${written} entries were written before`)
     }
-    batch.push({ type: 'set', key, value, ...ttl === undefined ? {} : { ttl } })
+    batch.push({ type: 'set', key, value, ...ttl === undefined ? {} : { ttl: looksLikeDate(ttl) ? `${ttl}ms` : ttl } })
     bytes += size
   }
   await write()
@@ -94,8 +96,13 @@ export async function importEntries (
   return written
 }
 
-/** Returns why an entry would probably expire at another time than was meant. The rows of a namespace have their ttls in ms. */
-function doubtAbout (entry: EntryToImport & Partial<Pick<Row, 'modRevision' | 'lease'>>, isPermanent: boolean): string | undefined {
+type EntryOrRow = EntryToImport & Partial<Pick<Row, 'modRevision' | 'lease'>>
+
+/** The ttl of a row is what a namespace has stored, so it is in ms whatever it looks like. */
+const ttlOf = ({ ttl, modRevision }: EntryOrRow): unknown => modRevision !== undefined && typeof ttl === 'number' ? `${ttl}ms` : ttl
+
+/** Returns why an entry would probably expire at another time than was meant. */
+function doubtAbout (entry: EntryOrRow, isPermanent: boolean): string | undefined {
   if (entry.modRevision === undefined) {
     const doubt = isPermanent ? undefined : doubtAboutTtl(entry.ttl)
     return doubt && `its ttl ${doubt}. Write it with a unit, such as '${entry.ttl}s' or '${entry.ttl}ms', or pass ignoreTtl`
@@ -112,7 +119,7 @@ export function doubtAboutTtl (ttl: unknown): string | undefined {
   const ms = typeof ttl === 'string' ? parseNumber(ttl) : ttl
   if (typeof ms !== 'number') return undefined
   if (ms < PLAUSIBLE_TTL_MS) return `has no unit, and as ms it would delete the key after ${ms / 1_000} s`
-  const isDate = isUnixSeconds(ms / 1_000) || (ms % 3_600_000 !== 0 && isUnixSeconds(ms))
+  const isDate = looksLikeDate(ms) || (ms % 3_600_000 !== 0 && isUnixSeconds(ms))
   return isDate ? 'has no unit, and looks like a date, but must be the time that is left' : undefined
 }
 

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { checkOneOf, checkOptions, describe, quote, shorten } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
@@ -13,20 +14,24 @@ import type { ImportedEntry } from './import-entries.js'
 /**
  * Format of the entries in an imported file.
  *
- * - `plain`: `key` and `value` are text. `keyBase64` and `valueBase64` are bytes. `ttl` is in ms, or a text such as `10s`.
+ * - `plain`: `key` and `value` are text. `keyBase64` and `valueBase64` are bytes. `ttl` is a text such as `10s`, a number in
+ *   the unit `ttlUnit`, or -1 for none.
  * - `etcd`: `key` and `value` are base64, as `etcdctl get -w json` writes them.
  * - `consul`: `key` is text and `value` is base64, as `consul kv export` writes them.
  */
 export type EntryFormat = 'plain' | 'etcd' | 'consul'
 
 export interface ParseEntriesOptions extends AbortOptions {
-  /** Default: `etcd` or `consul` for the unchanged output of these tools, otherwise `plain`. */
+  /**
+   * Default: `etcd` or `consul` for the unchanged output of these tools, otherwise `plain`. It is required if all keys and values look
+   * like base64.
+   */
   readonly format?: EntryFormat | undefined
   /** Encoding of a file without a byte order mark, such as `windows-1252`. Default: UTF-8. */
   readonly encoding?: string | undefined
   /** Fields to leave out. Any other field that cannot be stored is an error. */
   readonly ignoreFields?: readonly string[] | undefined
-  /** Unit of the ttls that have none. Default: ms, but a ttl that is shorter than ten seconds or looks like a date is an error. */
+  /** Unit of the ttls that have none. Without it, such a ttl is an error, because most other systems count in seconds. */
   readonly ttlUnit?: 'ms' | 's' | undefined
 }
 
@@ -42,6 +47,9 @@ const ROW_FIELDS = ['createRevision', 'modRevision', 'version', 'lease', 'modTim
 
 /** Maximum number of fields in an entry, besides those of `ignoreFields`. No format knows that many. */
 export const MAX_FIELDS = 100
+
+/** The format is asked for once this many entries, or entries of this size, all look like base64. Until then they are held back. */
+const BASE64_SAMPLE = { entries: 10_000, bytes: 4 << 20 }
 
 /** Fields that cannot be stored, with the source texts that say that nothing is lost. */
 const UNSET: Readonly<Record<EntryFormat, ReadonlyMap<string, readonly string[]>>> = {
@@ -86,6 +94,8 @@ interface ParsedObject { readonly line: number, readonly fields: SourceFields, r
 class EntryParser {
   /** The first line of an export whose last line has not come yet. */
   #openExport: number | undefined
+  /** Whether all entries so far may be those of etcd, from which a filter has dropped the fields that tell. */
+  #mayBeEtcd = true
 
   constructor (
     private readonly json: JsonSource, private readonly format: EntryFormat | undefined, private readonly ignored: readonly string[],
@@ -93,6 +103,23 @@ class EntryParser {
   ) {}
 
   async * entries (): AsyncGenerator<ImportedEntry> {
+    const held: ImportedEntry[] = []
+    let bytes = 0
+    for await (const entry of this.#all()) {
+      if (!this.#mayBeEtcd) {
+        if (held.length > 0) yield * held.splice(0)
+        yield entry
+        continue
+      }
+      bytes += entry.key.length + entry.value.length
+      if (held.push(entry) === BASE64_SAMPLE.entries || bytes > BASE64_SAMPLE.bytes) break
+    }
+    if (held.length === 0) return
+    throw new InvalidArgumentError('The keys and values look like base64, as etcd writes them: decode them with --format etcd, ' +
+      'or store them as they are with --format plain (option format)')
+  }
+
+  async * #all (): AsyncGenerator<ImportedEntry> {
     const { json } = this
     let lastPage: ParsedObject | undefined
     while (await json.read(() => json.peek()) !== undefined) {
@@ -197,10 +224,11 @@ class EntryParser {
 
   #entry (object: ParsedObject, format: EntryFormat): ImportedEntry {
     const { line, fields } = object
+    this.#mayBeEtcd &&= this.format === undefined && format === 'plain' && !this.ignored.includes('export') && looksEncoded(object)
     this.#takeMark(object)
     const key = format === 'etcd' ? bytesOf(object, 'key') : plainField(object, 'key')
-    // etcd leaves out an empty value.
-    const isEmpty = format === 'etcd' && !fields.has('value')
+    // etcd leaves out an empty value, and `jq` makes that null.
+    const isEmpty = format === 'etcd' && (fields.get('value') ?? 'null') === 'null'
     const value = format === 'plain' ? plainField(object, 'value') : isEmpty ? new Uint8Array(0) : bytesOf(object, 'value')
     if (key === undefined || key.length === 0 || value === undefined) throw incomplete(line, fields)
     const isRow = format === 'plain' && fields.has('modRevision')
@@ -211,7 +239,7 @@ class EntryParser {
       throw new InvalidArgumentError(`Line ${line} has a key with a lease, which would become permanent: remove the entry, ` +
         'or accept that with --ignore-field lease (option ignoreFields)')
     }
-    const ttl = this.ignored.includes('ttl') ? undefined : ttlOf(object, this.ttlUnit ?? (isRow ? 'ms' : undefined))
+    const ttl = this.ignored.includes('ttl') ? undefined : ttlOf(object, isRow ? 'row' : this.ttlUnit)
     return ttl === undefined ? { key, value } : { key, value, ttl }
   }
 
@@ -235,17 +263,38 @@ function formatOf ({ line, fields }: ParsedObject, isInArray: boolean): EntryFor
     shell`decode them with --format ${format}, or store them as they are with --format plain (option format)`)
 }
 
-/** `unit` is for a ttl without one. The result has a unit if `importEntries` would refuse the number. */
-function ttlOf ({ line, fields }: ParsedObject, unit: ParseEntriesOptions['ttlUnit']): Duration | undefined {
+/** Fields that only the entries of the format `plain` have. */
+const PLAIN_FIELDS = ['ttl', 'export', 'modRevision', 'keyBase64', 'valueBase64']
+
+/** Returns whether the key and the value are base64 of text. A long key is not so by chance, so its value may be base64 of any bytes. */
+function looksEncoded ({ line, fields }: ParsedObject): boolean {
+  if (PLAIN_FIELDS.some(name => fields.has(name))) return false
+  const decoded = (name: string): Buffer | undefined => {
+    const text = fields.get(name) === 'null' ? '' : stringOf(fields.get(name), line)
+    const bytes = Buffer.from(text ?? '', 'base64')
+    return bytes.toString('base64') === text ? bytes : undefined
+  }
+  const isText = (bytes: Buffer): boolean => isUtf8(bytes) && !/[^\P{Cc}\t\r\n]/u.test(bytes.toString())
+  const key = decoded('key')
+  if (key === undefined || !isText(key)) return false
+  const value = decoded('value')
+  return value !== undefined && (key.length > 6 || isText(value))
+}
+
+/**
+ * `unit` is for a ttl without one. The ttl of a row is what a namespace has stored, so it is in ms whatever it looks like. The result has a
+ * unit if `importEntries` would refuse the number.
+ */
+function ttlOf ({ line, fields }: ParsedObject, unit: ParseEntriesOptions['ttlUnit'] | 'row'): Duration | undefined {
   const source = fields.get('ttl') ?? 'null'
-  if (source === 'null') return undefined
+  const [given, what] = [stringOf(source, line) ?? source, `Line ${line} has a "ttl" that`]
+  const number = parseNumber(given)
+  // Redis reports -1 for a key that does not expire.
+  if (source === 'null' || number === -1) return undefined
   try {
-    const [given, what] = [stringOf(source, line) ?? source, `Line ${line} has a "ttl" that`]
-    const number = parseNumber(given)
-    const ms = checkTtl(unit === 's' && number !== undefined ? number * 1_000 : given, what)
-    const doubt = unit === undefined ? doubtAboutTtl(given) : undefined
-    if (doubt === undefined) return doubtAboutTtl(ms) === undefined ? ms : `${ms}ms`
-    throw new InvalidArgumentError(`${what} ${doubt}. Name the unit with --ttl-unit s or --ttl-unit ms (option ttlUnit). ` +
+    const ms = checkTtl(number === undefined ? given : unit === 'row' ? `${number}ms` : number * (unit === 's' ? 1_000 : 1), what)
+    if (number === undefined || unit !== undefined) return doubtAboutTtl(ms) === undefined ? ms : `${ms}ms`
+    throw new InvalidArgumentError(`${what} has no unit. Name it with --ttl-unit s, as Redis counts, or --ttl-unit ms (option ttlUnit). ` +
       'If the ttl is wrong')
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error

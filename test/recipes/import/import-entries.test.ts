@@ -33,7 +33,7 @@ it('takes -1 and null as no ttl, refuses a short one without a unit, and can ign
 it('takes the ttls of rows as ms, and refuses a row with a lease', async () => {
   const batch = vi.fn(async () => ({ revision: 1 }))
   const row = { key: 'a', value: 'x', modRevision: 2, lease: 0 }
-  expect(await importEntries({ batch }, Readable.from([{ ...row, ttl: 300 }, { ...row, ttl: 1_798_740_000 }]))).toBe(2)
+  expect(await importEntries({ batch }, Readable.from([{ ...row, ttl: 300 }, { ...row, ttl: 1_798_740_000_000 }]))).toBe(2)
   await expect(importEntries({ batch }, Readable.from([{ ...row, lease: 9 }]))).rejects.toThrow('has a lease')
   await expect(importEntries({ batch }, Readable.from([row]), { ignoreTTL: true } as never)).rejects.toThrow('Unknown option')
   expect(batch).toHaveBeenCalledOnce()

@@ -89,7 +89,7 @@ it.each([
   ['{"Key":"b","Value":"2"}', 'must have'],
   ['{"key":"b","value":"2","owner":60}', 'has the field "owner"'],
   ['{"key":"b","value":"2","lease":7}', 'has the field "lease"'],
-  ...['0', '-1', '1e400', '"soon"', '""', 'true', '[5]'].map(ttl => [`{"key":"b","value":"2","ttl":${ttl}}`, 'has a "ttl" that must be']),
+  ...['0', '-2', '1e400', '"soon"', '""', 'true', '[5]'].map(ttl => [`{"key":"b","value":"2","ttl":${ttl}}`, 'has a "ttl" that must be']),
   ['{"rows":[{"key":"b","modRevision":2}],"revision":2}', 'has a row without its value'],
   ['{"rows":[],"revision":2,"next":"b"}', 'has only some of the keys'],
   ['{"key":"b","value":"2","value":"3"}', 'has the field "value" twice'],
@@ -150,11 +150,12 @@ async function collect (entries: AsyncIterable<ImportedEntry>): Promise<Imported
   return found
 }
 
-it('reads ttls as ms or as durations, unless they are ignored', async () => {
-  const file = linesOf([60_000, '1m', '60000', null, undefined].map(ttl => ({ key: 'a', value: '1', ttl })))
+it('reads ttls as durations or in the named unit, unless they are ignored', async () => {
+  const file = linesOf([60_000, '1m', '60000', null, undefined, -1, '-1'].map(ttl => ({ key: 'a', value: '1', ttl })))
   const ttls = async (options?: ParseEntriesOptions): Promise<unknown[]> => (await collect(parseEntries(Readable.from([file]), options))).map(({ ttl }) => ttl)
-  expect(await ttls()).toEqual([60_000, 60_000, 60_000, undefined, undefined])
-  expect(await ttls({ ignoreFields: ['ttl'] })).toEqual(Array(5).fill(undefined))
+  expect(await ttls({ ttlUnit: 'ms' })).toEqual([60_000, 60_000, 60_000, ...Array(4).fill(undefined)])
+  expect(await ttls({ ttlUnit: 's' })).toEqual([60_000_000, 60_000, 60_000_000, ...Array(4).fill(undefined)])
+  expect(await ttls({ ignoreFields: ['ttl'] })).toEqual(Array(7).fill(undefined))
 })
 
 it('reads the rows and the pages of GET /v1/kv, and refuses a lease', async () => {
@@ -171,15 +172,50 @@ it('reads the rows and the pages of GET /v1/kv, and refuses a lease', async () =
   await expectEntries(leased, expected, { ignoreFields: ['lease'] })
 })
 
-it.each([300, '300', 1_798_740_000, 1_798_740_000_000])('needs the unit of the ttl %j, except in a row', async ttl => {
-  const entry = { key: 'a', value: '1', ttl }
-  const ttlOf = async (given: object, options?: ParseEntriesOptions): Promise<unknown> => {
-    return (await collect(parseEntries(Readable.from([linesOf([given])]), options)))[0].ttl
+describe('a ttl without a unit', () => {
+  const fileOf = (ttl: unknown, more = {}): string => linesOf([{ key: 'a', value: '1', ttl, ...more }])
+  const msOf = async (file: string, options?: ParseEntriesOptions): Promise<number> => {
+    return parseInt(String((await collect(parseEntries(Readable.from([file]), options)))[0].ttl))
   }
-  await expectRefusal(linesOf([entry]), '--ttl-unit')
-  expect([await ttlOf(entry, { ttlUnit: 'ms' }), await ttlOf({ ...entry, modRevision: 2 }), await ttlOf({ ...entry, ttl: `${ttl}ms` })])
-    .toEqual(Array(3).fill(`${ttl}ms`))
-  expect(await ttlOf({ ...entry, ttl: 300 }, { ttlUnit: 's' })).toBe(300_000)
+
+  it.each([300, '300', 86_231, 1_798_740_000])('such as %j needs one, except in a row', async ttl => {
+    await expectRefusal(fileOf(ttl), '--ttl-unit')
+    expect([await msOf(fileOf(ttl), { ttlUnit: 'ms' }), await msOf(fileOf(ttl, { modRevision: 2 })), await msOf(fileOf(`${ttl}ms`))])
+      .toEqual(Array(3).fill(Number(ttl)))
+  })
+
+  it('is refused if it is a date in the named unit, except in a row', async () => {
+    const date = 1_798_740_000_000
+    await expectRefusal(fileOf(date), 'looks like the date', { ttlUnit: 'ms' })
+    await expectRefusal(fileOf(date / 1_000), 'looks like the date', { ttlUnit: 's' })
+    expect([await msOf(fileOf(date, { modRevision: 2 })), await msOf(fileOf(`${date}ms`))]).toEqual([date, date])
+  })
+})
+
+describe('entries whose keys and values are all base64', () => {
+  const filtered = kvs.map(({ key, value = null }) => ({ key, value }))
+
+  it('need the format', async () => {
+    for (const file of [linesOf(filtered), JSON.stringify(filtered)]) {
+      await expectRefusal(file, '--format etcd')
+      await expectEntries(file, pairs, { format: 'etcd' })
+      expect((await parseInPieces(file, Infinity, { format: 'plain' }))[0][0]).toBe(filtered[0].key)
+    }
+    await expectRefusal(linesOf([{ key: base64('/registry/pods/a'), value: 'azhzAP8=' }]), '--format etcd')
+  })
+
+  it('are not yielded before the refusal, however many they are', async () => {
+    const endless = async function * (): AsyncGenerator<string> { while (true) yield linesOf(filtered).repeat(100) }
+    await expect(parseEntries(endless()).next()).rejects.toThrow('--format etcd')
+  })
+
+  it.each([
+    ['beside a plain entry', [filtered[0], { key: 'colour', value: 'blue' }]],
+    ['in an export', [{ ...filtered[0], export: 'start' }, { ...filtered[0], export: 'end' }]],
+    ['only by chance', [{ key: 'file', value: 'data' }]]
+  ])('are plain %s', async (_name, entries) => {
+    await expectEntries(linesOf(entries), entries.map(({ key, value }) => [key, String(value)]))
+  })
 })
 
 it('refuses a response of etcd that has only keys', async () => {
