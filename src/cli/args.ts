@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { describe } from '../base/arguments.js'
+import { describe, refuseDate } from '../base/arguments.js'
 import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.js'
 import { backupCommands } from './commands/backup.js'
 import { compactCommands } from './commands/compact.js'
@@ -219,6 +219,7 @@ function toNumber (given: unknown, source: string, command: CommandName, spec: O
   const value = String(given)
   const [number, form] = spec?.value === 'MS' ? [parseDuration(value), FORMS.duration] : [parseNumber(value), FORMS.number]
   if (number === undefined) throw new UsageError(`${source} must be ${form}, got ${describe(value)}`, command)
+  if (spec?.value === 'MS') refuseDate(value, source)
   const least = spec?.least ?? -Infinity
   if (number < least) throw new UsageError(`${source} must be at least ${least}, got ${value}`, command)
   return number

@@ -50,12 +50,17 @@ describe('stored data', () => {
     writes[1](Object.assign(new Error('closed'), { code: 'EPIPE' }))
     expect([await printing, fetched]).toEqual([false, 2])
   })
+})
 
+describe.each<[string, (output: Required<Output>) => void]>([
+  ['stored data', output => { output.data(Buffer.from('value')) }], ['a line', output => { output.out('key') }]
+])('%s', (_name, print) => {
   it.each([['ENOSPC', 1], ['EPIPE', 0]])('that meets %s is reported as lost %i times', async (code, times) => {
     const stdout = new Writable({ write: (_chunk, _encoding, done) => { done(Object.assign(new Error(code), { code })) } })
     const onLost = vi.fn()
-    streamOutput({ stdout, stderr: new PassThrough() }, onLost).data(Buffer.from('value'))
-    await new Promise(resolve => { stdout.once('close', resolve) })
+    const output = streamOutput({ stdout, stderr: new PassThrough() }, onLost)
+    for (let i = 0; i < 3; i++) print(output)
+    expect(await output.flush()).toBe(false)
     expect(onLost).toHaveBeenCalledTimes(times)
   })
 })

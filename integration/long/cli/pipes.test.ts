@@ -48,6 +48,8 @@ describe.skipIf(process.platform !== 'linux')('in a shell', () => {
     ['raftmesh backup $NS - | head -c 1', 'incomplete'],
     ['raftmesh backup $NS - > /dev/full', 'incomplete'],
     ['ulimit -f 1; raftmesh export $NS - > cut', 'incomplete'],
+    ['raftmesh keys $NS > /dev/full', 'incomplete'],
+    ['ulimit -f 1; raftmesh help > cut', 'incomplete'],
     ['raftmesh backup $NS >(head -c 1)', 'Cannot write the backup'],
     ['raftmesh backup $NS new/', 'ends with a slash'],
     ['raftmesh export $NS .', 'is a directory'],

@@ -115,6 +115,9 @@ export function durationSchema (ms = z.int()): z.ZodType<number, number | string
   return z.union([ms, z.string()]).transform(fromText(parseDuration, FORMS.duration)).pipe(ms)
 }
 
+/** The ttl of a key. The client checks a text, because only its unit tells a very long time from a date. */
+export const keyTtlSchema = z.union([z.int().min(1), z.string()]).optional()
+
 /** Longest wait in one request, in ms. Proxies often end requests after a minute. */
 export const MAX_WAIT = 55_000
 export const waitSchema = durationSchema(z.int().min(0).max(MAX_WAIT)).prefault(0)

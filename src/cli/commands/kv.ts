@@ -2,6 +2,7 @@ import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { givenConditions } from '../../base/conditions.js'
 import { checkJsonShape } from '../../base/json-limits.js'
 import { JsonSource } from '../../base/json-source.js'
+import { MAX_RANGE_DELETE } from '../../kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
 import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
@@ -9,8 +10,8 @@ import { keyEntry, keyLine, printData, printLines, table, textField, toJson } fr
 import { reach } from '../shared-options.js'
 import { withTime } from '../times.js'
 import { withClient } from '../with-client.js'
-import type { Command, Handler, OptionSpec, Parsed } from '../command.js'
-import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
+import type { Command, DataContext, Handler, OptionSpec, Parsed } from '../command.js'
+import type { Consistency, Deleted, KeyValue, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
 
 const KEYS_PAGE = 1_000
 
@@ -19,9 +20,15 @@ function conditionOf (parsed: Pick<Parsed, 'number'>): { version?: number } {
   return version === undefined ? {} : { version }
 }
 
+/** Returns `--ttl` with its unit, because the library takes a very large number for a date. */
+function ttlOf (parsed: Pick<Parsed, 'number'>): string | undefined {
+  const ms = parsed.number('ttl')
+  return ms === undefined ? undefined : `${ms}ms`
+}
+
 const setKey: Handler = async (client, { positionals: [, key = '', value = ''], ...parsed }, { signal, output, json }) => {
   const bytes = await valueOrInput(value)
-  const options = { signal, ...conditionOf(parsed), lease: parsed.number('lease'), ttl: parsed.number('ttl') }
+  const options = { signal, ...conditionOf(parsed), lease: parsed.number('lease'), ttl: ttlOf(parsed) }
   const { revision } = await client.set(key, bytes, options)
   output.out(json ? toJson({ key, revision }) : `set ${key} at revision ${revision}`)
   return 0
@@ -29,7 +36,7 @@ const setKey: Handler = async (client, { positionals: [, key = '', value = ''], 
 
 const incrementKey: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
   const bounds = givenConditions({ min: parsed.number('min'), max: parsed.number('max') })
-  const { revision, value } = await client.increment(key, parsed.number('by'), { signal, ttl: parsed.number('ttl'), ...bounds })
+  const { revision, value } = await client.increment(key, parsed.number('by'), { signal, ttl: ttlOf(parsed), ...bounds })
   output.out(json ? toJson({ key, value, revision }) : String(value))
   return 0
 }
@@ -55,12 +62,23 @@ function metaOf ({ value, version, createRevision, modRevision, lease }: Row): P
   return { value, version, createRevision, modRevision, ...(lease === 0 ? {} : { lease }) }
 }
 
-const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
+/** Deletes the keys with a prefix, in as many commands as they need. It reports each step, because a later one may fail. */
+async function deletePrefix (client: KeyValue, prefix: string, { signal, output, json }: DataContext): Promise<Deleted> {
+  for (let deleted = 0; ;) {
+    const step = await client.deleteRange({ prefix, limit: MAX_RANGE_DELETE, signal })
+    deleted += step.deleted
+    if (step.deleted < MAX_RANGE_DELETE) return { revision: step.revision, deleted }
+    output.err(json ? toJson({ deleted }) : `deleted ${deleted} keys so far`)
+  }
+}
+
+const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, context) => {
+  const { signal, output, json } = context
   const options = { signal, ...conditionOf(parsed) }
   const isPrefix = parsed.flag('prefix')
   if (isPrefix && 'version' in options) throw new UsageError('--version works only for a single key, without --prefix', 'del')
   if (isPrefix && key === '') throw new UsageError('del --prefix needs the beginning of the keys, so that not all are deleted', 'del')
-  const { revision, deleted } = isPrefix ? await client.deleteRange({ prefix: key, signal }) : await client.delete(key, options)
+  const { revision, deleted } = isPrefix ? await deletePrefix(client, key, context) : await client.delete(key, options)
   if (json) output.out(toJson({ key, revision, deleted }))
   else if (isPrefix) output.out(`deleted ${deleted} keys at revision ${revision}`)
   else output.out(deleted === 0 ? `${key} was not there` : `deleted ${key} at revision ${revision}`)

@@ -7,7 +7,7 @@ import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
 import {
-  boundsSchema, bytesSchema, checkOpenKey, durationSchema, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields,
+  boundsSchema, bytesSchema, checkOpenKey, keyTtlSchema, optionalBytes, queryFlag, queryNumber, readQuery, rowSchema, toBytesFields,
   toRowJson, writtenSchema
 } from '../schemas.js'
 import { givenConditions } from '../../../base/conditions.js'
@@ -21,7 +21,6 @@ import type { RequestHead } from '../exchange.js'
 import type { ReplyHeaders } from '../reply.js'
 
 const tag = 'Keys'
-const ttl = durationSchema(z.int().min(1)).optional()
 const conflict = { description: 'Another revision is current. Nothing was written' }
 
 /**
@@ -103,7 +102,7 @@ export const kvEndpoints: readonly Endpoint[] = [
     summary: 'Write a key. "If-Match" with an ETag changes only that revision, and "If-None-Match: *" only creates',
     query: z.strictObject({
       lease: queryNumber(1).optional().describe('Delete the key when this lease ends'),
-      ttl: ttl.describe('Delete the key after this time: ms, or a duration such as 10s'),
+      ttl: keyTtlSchema.describe('Delete the key after this time: ms, or a duration such as 10s'),
       keepTtl: queryFlag.default(false).describe('The key keeps its ttl or its lease')
     }),
     headers: { ...writeConditions, ...namesGroup },
@@ -128,7 +127,7 @@ export const kvEndpoints: readonly Endpoint[] = [
     query: z.strictObject({
       increment: queryNumber(-Number.MAX_SAFE_INTEGER).describe('The amount, which may be negative'),
       ...boundsSchema(queryNumber(-Number.MAX_SAFE_INTEGER)),
-      ttl: ttl.describe('Delete the key after this time, unless it already has a ttl or a lease')
+      ttl: keyTtlSchema.describe('Delete the key after this time, unless it already has a ttl or a lease')
     }),
     headers: writeConditions,
     answers: {

@@ -6,7 +6,7 @@ import { givenConditions } from '../../../base/conditions.js'
 import { writeForHolder } from '../../../requests/handle/outside-holders.js'
 import { newItemSchema, pushedSchema, toNewItem } from '../queue-schemas.js'
 import {
-  boundsSchema, bytesSchema, checkOpenKey, durationSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson,
+  boundsSchema, bytesSchema, checkOpenKey, keyTtlSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson,
   writtenSchema
 } from '../schemas.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
@@ -14,7 +14,6 @@ import type { JsonShape } from '../../../base/json-limits.js'
 import type { Comparison, TxnOperation, TxnOperationResult, TxnResult } from '../../../api/api.js'
 
 const key = bytesSchema('key', 'The key')
-const ttl = durationSchema(z.int().min(1)).optional()
 const limits = z.strictObject({ is: z.int(), not: z.int(), above: z.int(), below: z.int() }).partial()
 const condition = z.union([z.int().min(0), limits]).optional().describe('An exact number, or limits for it')
 
@@ -31,10 +30,10 @@ const comparison = z.strictObject({
 
 const operation = z.discriminatedUnion('type', [
   z.strictObject({
-    type: z.literal('set'), ...key, ...bytesSchema('value', 'The value'), lease: z.int().optional(), ttl,
+    type: z.literal('set'), ...key, ...bytesSchema('value', 'The value'), lease: z.int().optional(), ttl: keyTtlSchema,
     keepTtl: z.boolean().optional().describe('The key keeps its ttl or its lease')
   }),
-  z.strictObject({ type: z.literal('increment'), ...key, by: z.int().optional(), ttl, ...boundsSchema(z.int()) }),
+  z.strictObject({ type: z.literal('increment'), ...key, by: z.int().optional(), ttl: keyTtlSchema, ...boundsSchema(z.int()) }),
   z.strictObject({
     type: z.literal('scan'), ...bytesSchema('prefix', 'Read keys that begin with this'), limit: z.int().optional(),
     keysOnly: z.boolean().optional()
