@@ -36,7 +36,6 @@ import { RelayService } from './mesh/relay/relay-service.js'
 import { resolveRelay } from './api/relay.js'
 import { RaftService } from './node/raft-service.js'
 import { repeatedIdentify } from './mesh/libp2p/repeated-identify.js'
-import { checkProtections } from './api/protections.js'
 import { checkDiskReserve, checkOperatorToken, resolvePatchLibp2p, SPACE_OVERRIDES } from './api/options.js'
 import { printAs, withSummary } from './base/print-as.js'
 import type {
@@ -90,7 +89,6 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
 /** Does the work of {@link createNode}, for the callers in this package that need the inner parts of the node. */
 export async function startNode (options: CreateNodeOptions): Promise<InProcessNode> {
   checkOptions(options, OPTIONS, 'the options of createNode')
-  checkProtections(options)
   checkOperatorToken(options.operatorToken)
   const announce = checkAddresses(options.announce ?? [], 'announce')
   const useMdns = checkBoolean(options.mdns, false, 'mdns')

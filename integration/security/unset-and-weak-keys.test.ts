@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { generateEncryptionKey, KeyRing, migrateNode, migrationReport, openBackups, restoreGroup } from '../../src/index.js'
@@ -17,15 +16,15 @@ const IS_WEAK = /zeros in place of random bytes/
 describe('a key or a token that is undefined', () => {
   it.each(KINDS)('is refused by every call of %s', async kind => {
     await using nodes = await Nodes.create()
-    await expect(nodes.add(kind, 'a', { operatorToken: undefined })).rejects.toThrow('operatorToken is undefined')
-    expect(existsSync(join(nodes.directory, 'a'))).toBe(false)
-    const node = await nodes.add(kind, 'a')
+    // Without an operator token, nobody gets the rights of the node.
+    const node = await nodes.add(kind, 'a', { operatorToken: undefined })
+    await node.client(NS, { operatorToken: undefined }).close()
     for (const call of [() => node.join(NS, UNSET), () => node.pool(POOL, UNSET), () => node.pool(POOL, { namespaces: UNSET })]) {
       await expect(call()).rejects.toThrow('encryptionKey is undefined')
     }
     await expect(node.join(NS, { admission: undefined })).rejects.toThrow('admission is undefined')
     await expect(node.pool('/raft/unset', { directory: { admission: undefined } })).rejects.toThrow('admission is undefined')
-    for (const name of ['encryptionKey', 'accessToken', 'operatorToken', 'peers']) {
+    for (const name of ['encryptionKey', 'accessToken', 'peers']) {
       expect(() => node.client(NS, { [name]: undefined })).toThrow(`${name} is undefined`)
     }
     const pool = await node.pool(POOL, { replicas: 1, directory: ALONE })

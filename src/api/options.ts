@@ -342,7 +342,6 @@ export function resolveInit (init: RaftInit = {}): ResolvedInit {
     'dataDir', 'store', 'advertise', 'balanceLeaders', 'patchLibp2p', 'limits', 'entryPoints', 'operatorToken', 'name', 'logger',
     'diskReserve'
   ], 'the options of raft')
-  checkProtections(init)
   checkOperatorToken(init.operatorToken)
   if (init.dataDir !== undefined && init.store !== undefined) throw new InvalidArgumentError('raft takes dataDir or store, not both')
   if (init.dataDir !== undefined && (typeof init.dataDir !== 'string' || init.dataDir === '')) {

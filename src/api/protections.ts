@@ -1,7 +1,7 @@
 import { MissingKeyError } from '../base/request-errors.js'
 
-/** The options whose absence means no encryption, other rights, or trust in every peer. */
-const PROTECTIONS = ['encryptionKey', 'accessToken', 'operatorToken', 'admission', 'peers']
+/** The options whose absence means no encryption, the rights of the node itself, or trust in every peer. */
+const PROTECTIONS = ['encryptionKey', 'accessToken', 'admission', 'peers']
 
 /**
  * Refuses such an option if it is present and undefined, as an unset variable is.

@@ -26,7 +26,7 @@ export function unknownVariables (env: NodeJS.ProcessEnv): string[] {
 }
 
 /**
- * Refuses variables that would leave a command without a key, a token, a secret or TLS: empty ones, and those that lack their `_FILE`.
+ * Refuses variables that would leave a command without a key, a secret or TLS: empty ones, and those that lack their `_FILE`.
  *
  * @throws UsageError
  */
@@ -40,7 +40,6 @@ export function checkCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): void 
   const checks: Array<[variables: string[], isMissing: boolean, effect: string]> = [
     [['RAFTMESH_KEY_FILE'], lacks('key-file'), 'no encryption key would be used'],
     [['RAFTMESH_ADMISSION'], lacks('admission') && !lacks('key-file'), 'every peer with the key could join'],
-    [['RAFTMESH_TOKEN_FILE'], lacks('token-file'), 'no operator token would be used'],
     [['RAFTMESH_SECRET', 'RAFTMESH_SECRET_FILE'], hasHttp && !hasSecret, 'the HTTP API would have no secret'],
     [['RAFTMESH_METRICS_SECRET_FILE'], hasMetrics && lacks('metrics-secret-file'), 'scrapers would need no secret'],
     [['RAFTMESH_HTTP_CERT', 'RAFTMESH_HTTP_KEY'], (hasHttp || hasMetrics) && lacksTls, 'HTTP would be served without TLS']

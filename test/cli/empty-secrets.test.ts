@@ -95,7 +95,6 @@ describe('an empty variable', () => {
 
   it.each([
     ['RAFTMESH_KEY_FILE', HTTP, 'no encryption key'], ['RAFTMESH_KEY_FILE', ['get', '/raft/a', 'k'], 'no encryption key'],
-    ['RAFTMESH_TOKEN_FILE', HTTP, 'no operator token'], ['RAFTMESH_TOKEN_FILE', ['transfer', '/raft/a'], 'no operator token'],
     ['RAFTMESH_SECRET', HTTP, 'the HTTP API would have no secret'], ['RAFTMESH_SECRET_FILE', HTTP, 'the HTTP API would have no secret'],
     ['RAFTMESH_METRICS_SECRET_FILE', ['start', '--metrics', '127.0.0.1:0'], 'scrapers would need no secret'],
     ['RAFTMESH_HTTP_CERT', HTTP, 'HTTP would be served without TLS'], ['RAFTMESH_HTTP_KEY', HTTP, 'HTTP would be served without TLS']
@@ -106,8 +105,9 @@ describe('an empty variable', () => {
 
   it.each<[string[], NodeJS.ProcessEnv]>([
     [['start', '--key-file', 'a'], { RAFTMESH_KEY_FILE: '' }], [['keygen'], { RAFTMESH_KEY_FILE: '' }], [['start'], { RAFTMESH_SECRET: '' }],
-    [HTTP, { RAFTMESH_SECRET: '', RAFTMESH_SECRET_FILE: 'a' }], [HTTP, { RAFTMESH_SECRET: key, RAFTMESH_SECRET_FILE: '' }]
-  ])('is ignored where it has no effect: case %#', (argv, env) => { expect(check(argv, env)).not.toThrow() })
+    [HTTP, { RAFTMESH_SECRET: '', RAFTMESH_SECRET_FILE: 'a' }], [HTTP, { RAFTMESH_SECRET: key, RAFTMESH_SECRET_FILE: '' }],
+    [HTTP, { RAFTMESH_TOKEN_FILE: '' }], [['transfer', '/raft/a'], { RAFTMESH_TOKEN_FILE: '' }]
+  ])('is ignored where it opens nothing: case %#', (argv, env) => { expect(check(argv, env)).not.toThrow() })
 
   it.each(['RAFTMESH_KEY', 'RAFTMESH_METRICS_SECRET'])('or %s, which no command reads, does not start an open node', name => {
     const start = ['start', '--admission', 'open', '--metrics', '127.0.0.1:0']
