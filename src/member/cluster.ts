@@ -250,7 +250,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     checkSignal(options, 'barrier')
     try {
       if (this.#isStarting) await this.#whenStarted(options)
-      return await this.#reads.barrier(options ?? undefined)
+      return await this.withMirrors(await this.#reads.barrier(options ?? undefined), options)
     } catch (error) {
       throw forCaller(error, options)
     }

@@ -68,6 +68,7 @@ const methods: CronMethods = {
       waitForItems: async () => { throw new Error('not for cron') },
       waitsOf: () => { throw new Error('not for cron') }, countTickets: () => { throw new Error('not for cron') },
       pagesOf: () => { throw new Error('not for cron') },
+      jumpsUpTo: () => { throw new Error('not for cron') },
       newId: () => { throw new Error('Cron makes no ids') },
       renew: () => { throw new Error('not used') }, keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
       leaseWithGrace: () => { throw new Error('This worker has no grace') },

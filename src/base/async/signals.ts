@@ -97,6 +97,13 @@ export function whenAborted (signal: AbortSignal | undefined, listener: () => vo
   return () => { if (all.delete(listener) && all.size === 0) signal.removeEventListener('abort', all) }
 }
 
+/** Settles as a promise does, or rejects with the signal's reason if it aborts first. The work behind the promise goes on. */
+export function unlessAborted<T> (promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  return new Promise((resolve, reject) => {
+    promise.then(resolve, reject).finally(whenAborted(signal, () => { reject(signal?.reason) }))
+  })
+}
+
 const SLOT_MS = 50
 
 type Slots = Map<number, Set<PendingDeadline>>

@@ -1,22 +1,24 @@
-import { encodeText, numberOfKey, ownPrefix } from '../shared/names.js'
+import { hasPrefix } from '../../base/bytes.js'
+import { encodeText, ownPrefix } from '../shared/names.js'
 import { RETENTION_ROW } from '../shared/retention.js'
-import type { Row } from '../key-value.js'
+import type { Jump } from '../../kv/rules/jumps.js'
 
 /**
  * The rows of a project:
  *
  *   a                                                  the option `history` of the last writer that has passed it
  *   k<key>                                             the current value, or that the key is deleted. Never removed, so versions continue
- *   h<length of key, 2 bytes><key><version, 8 bytes>   one row for each version that is kept
+ *   h<length of key, 2 bytes><key><count, 8 bytes>     one row for each version that is kept
  *
- * The length separates the history of a key from those of longer keys that begin with it.
+ * The length separates the history of a key from those of longer keys that begin with it. The count is the number of writes of the key,
+ * which is also the version of its current row. {@link versionAt} makes the version that programs see of it.
  */
 export interface ConfigKeys {
   readonly retention: Uint8Array
   readonly heads: Uint8Array
   readonly head: (key: string) => Uint8Array
   readonly history: (key: string) => Uint8Array
-  readonly version: (key: string, version: number) => Uint8Array
+  readonly version: (key: string, count: number) => Uint8Array
 }
 
 /** Fields of a program's own that are stored with a version, such as its author. */
@@ -46,9 +48,9 @@ export function configKeys (project: string): ConfigKeys {
     heads: under('k'),
     head: key => under('k', bytes(key)),
     history,
-    version (key, version) {
+    version (key, count) {
       const number = new DataView(new ArrayBuffer(8))
-      number.setBigUint64(0, BigInt(version))
+      number.setBigUint64(0, BigInt(count))
       return Buffer.concat([history(key), new Uint8Array(number.buffer)])
     }
   }
@@ -86,7 +88,20 @@ export function isMetadata (value: unknown): value is ConfigMetadata {
   return typeof value === 'object' && value !== null && Object.values(value).every(field => typeof field === 'string')
 }
 
-/** Returns the version of a history row. */
-export function versionOf ({ key }: Row): number {
-  return numberOfKey(key)
+/**
+ * Returns the version that a key has got from its write number `count`, at a revision. The floor is added here and not in the rows, so the
+ * history of a key has no holes, and clients of 0.8.0 can go on writing it.
+ */
+export function versionAt (count: number, revision: number, jumps: readonly Jump[]): number {
+  return count + (jumps.findLast(({ from }) => from <= revision)?.floor ?? 0)
 }
+
+/** Returns the only count that can have this version. */
+export function countOf (version: number, jumps: readonly Jump[]): number {
+  return version - (jumps.findLast(({ floor }) => floor < version)?.floor ?? 0)
+}
+
+const ROOT = Buffer.from('\0config/')
+
+/** Returns whether a key begins like the rows of configurations. */
+export const isOfConfig = (key: Uint8Array): boolean => hasPrefix(key, ROOT)

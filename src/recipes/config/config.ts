@@ -4,13 +4,17 @@ import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../..
 import { checkConditions } from '../../base/conditions.js'
 import { checkList } from '../../base/list-limits.js'
 import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
-import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
-import { checkName } from '../shared/names.js'
+import { configKeys, countOf, decodeStored, encodeStored, isMetadata, versionAt } from './config-rows.js'
+import { checkName, numberOfKey } from '../shared/names.js'
 import { scanRows } from '../shared/follow-rows.js'
 import { decodeRetention, Retention } from '../shared/retention.js'
+import { retryTransient } from '../shared/waiting.js'
+import { ClosableIterator } from '../shared/closable-iterator.js'
+import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
-import type { Changes, ReadOptions, Row, TxnOperation, Value, Watch, WatchEvent, WriteOptions } from '../key-value.js'
+import type { Jump } from '../../kv/rules/jumps.js'
+import type { Changes, ReadOptions, Row, TxnOperation, Value, Watch, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -26,7 +30,10 @@ export interface ConfigOptions {
 export interface ConfigEntry {
   readonly key: string
   readonly value: Uint8Array
-  /** Number of writes of the key, from 1. Deletions count, and a key that is created again continues with the next version. */
+  /**
+   * Rises by one with each write of the key, from 1. Deletions count, and a key that is created again continues with the next version. At
+   * the first write after a restore, a recovery or a merge, it jumps to up to 16 digits.
+   */
   readonly version: number
   /** Revision of the last write. */
   readonly revision: number
@@ -81,6 +88,7 @@ const HISTORY = { name: 'history', fallback: 100, max: 10_000 }
 
 /** The current value and version of a key. Version 0 means that it was never written. */
 interface Head { readonly version: number, readonly value: Uint8Array | undefined }
+const NO_HEAD: Head = { version: 0, value: undefined }
 /** A checked change. `check` throws if the key's current version does not allow it. */
 interface Change { readonly key: string, readonly stored: Uint8Array, readonly check: (head: Head) => void }
 
@@ -146,14 +154,15 @@ export class Config {
 
   async get (key: string, options?: ReadOptions): Promise<ConfigEntry | undefined> {
     const { row } = await this.#context.kv.read(this.#keys.head(key), options)
-    return row === undefined ? undefined : this.#entry(row)
+    return row && this.#entry(row, await this.#jumpsFor([row], options))
   }
 
   async list ({ prefix = '', ...options }: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
     const entries: ConfigEntry[] = []
     let revision = 0
     for await (const page of this.#context.pagesOf({ ...options, prefix: this.#heads(prefix) })) {
-      entries.push(...page.rows.flatMap(row => this.#entry(row) ?? []))
+      const jumps = await this.#jumpsFor(page.rows, options)
+      entries.push(...page.rows.flatMap(row => this.#entry(row, jumps) ?? []))
       revision = page.revision
     }
     return { entries, revision }
@@ -167,7 +176,7 @@ export class Config {
     const versions: ConfigVersion[] = []
     const rows = scanRows(this.#context.kv, { ...options, prefix: this.#keys.history(key), reverse: true, limit: Math.min(limit, 1_000) })
     for await (const row of rows) {
-      versions.push({ version: versionOf(row), revision: row.modRevision, ...decodeStored(row.value) })
+      versions.push(toVersion(numberOfKey(row.key), row, await this.#jumpsFor([row], options)))
       if (versions.length >= limit) break
     }
     return versions
@@ -176,13 +185,16 @@ export class Config {
   /** Returns one version. Throws NotFoundError if it does not exist or is no longer kept. */
   async getVersion (key: string, version: number, options?: ReadOptions): Promise<ConfigVersion> {
     checkInteger(version, 1, Number.MAX_SAFE_INTEGER, 'version')
-    const { row } = await this.#context.kv.read(this.#keys.version(key, version), options)
-    if (row === undefined) {
-      const kept = this.#retention.kept(await this.#storedRetention(options))
-      const trimmed = kept === Infinity ? '' : `, or not any more: only the last ${kept} are kept`
-      throw new NotFoundError(`${this.#name(key)} has no version ${version}${trimmed}`)
-    }
-    return { version, revision: row.modRevision, ...decodeStored(row.value) }
+    const { row: head } = await this.#context.kv.read(this.#keys.head(key), options)
+    const jumps = await this.#jumpsFor([head], options)
+    const count = countOf(version, jumps)
+    // A merge writes no history.
+    const row = count === head?.version ? head : (await this.#context.kv.read(this.#keys.version(key, count), options)).row
+    const found = row && toVersion(count, row, jumps)
+    if (found?.version === version) return found
+    const kept = this.#retention.kept(await this.#storedRetention(options))
+    const trimmed = kept === Infinity ? '' : `, or not any more: only the last ${kept} are kept`
+    throw new NotFoundError(`${this.#name(key)} has no version ${version}${trimmed}`)
   }
 
   /**
@@ -191,7 +203,22 @@ export class Config {
   async watch (options: ConfigWatchOptions = {}): Promise<AsyncIterableIterator<ConfigEvent>> {
     checkOptions(options, ['prefix', 'revision', 'signal'], 'the options of watch')
     const { prefix = '', revision, signal } = options
-    return new ConfigWatch(await this.#context.kv.watch({ prefix: this.#heads(prefix), revision, signal }), event => this.#eventOf(event))
+    const watch = await this.#context.kv.watch({ prefix: this.#heads(prefix), revision, signal })
+    return new ClosableIterator(left => {
+      // Also if the generator has not begun.
+      whenAborted(left, () => { void watch.return?.() })
+      return this.#events(watch, [signal, this.#context.signal, left])
+    })
+  }
+
+  async * #events (watch: Watch, signals: ReadonlyArray<AbortSignal | undefined>): AsyncGenerator<ConfigEvent, void, undefined> {
+    using ended = new LinkedSignal(signals)
+    for await (const { row } of watch) {
+      if (row === undefined) continue
+      const jumps = await retryTransient(this.#context, ended.signal, async () => await this.#jumpsFor([row], { signal: ended.signal }))
+      const [key, { value, ...rest }] = [this.#keyOf(row.key), toVersion(row.version, row, jumps)]
+      yield value === undefined ? { type: 'delete', key, ...rest } : { type: 'set', key, value, ...rest }
+    }
   }
 
   /** Checks the arguments of a change. */
@@ -217,13 +244,18 @@ export class Config {
   async #write (changes: readonly Change[], options: WriteOptions): Promise<ConfigWritten[]> {
     const { signal } = options
     for (let hasRoom = true; ;) {
-      const [retention, ...heads] = await Promise.all([
-        this.#storedRetention({ signal }), ...changes.map(async ({ key }) => await this.#head(key, signal))
+      const [retention, latest, ...rows] = await Promise.all([
+        this.#storedRetention({ signal }), this.#context.jumpsUpTo(Infinity, this.#keys.retention, { signal }),
+        ...changes.map(async ({ key }) => (await this.#context.kv.read(this.#keys.head(key), { signal })).row)
       ])
-      for (const [i, { check }] of changes.entries()) check(heads[i])
+      const isLatest = rows.every(row => row === undefined || row.modRevision <= latest.revision)
+      const jumps = isLatest ? latest.jumps : await this.#jumpsFor(rows, { signal })
+      for (const [i, row] of rows.entries()) changes[i].check(row === undefined ? NO_HEAD : toVersion(row.version, row, jumps))
+      const counts = rows.map(row => (row?.version ?? 0) + 1)
       const kept = this.#retention.kept(retention)
-      const compare = changes.map(({ key }, i) => ({ key: this.#keys.head(key), version: heads[i].version }))
-      const then = changes.flatMap(({ key, stored }, i) => this.#newVersion(key, heads[i].version + 1, stored, kept))
+      // Not the count, which may stand for another value in the group that gets the write.
+      const compare = changes.map(({ key }, i) => ({ key: this.#keys.head(key), modRevision: rows[i]?.modRevision ?? 0 }))
+      const then = changes.flatMap(({ key, stored }, i) => this.#newVersion(key, counts[i], stored, kept))
       const value = hasRoom ? this.#retention.toStore(retention) : undefined
       if (value !== undefined) then.push({ type: 'set', key: this.#keys.retention, value })
       try {
@@ -231,7 +263,7 @@ export class Config {
         // If another writer was faster, read the keys again and check whether these changes are still allowed.
         if (!succeeded) continue
         this.#retention.warnIfLowered(retention, results.some(result => result.type === 'deleteRange' && result.deleted > 1))
-        return heads.map(({ version }) => ({ version: version + 1, revision }))
+        return counts.map(count => ({ version: versionAt(count, revision, jumps), revision }))
       } catch (error) {
         // At a full quota, the changes may still fit without the row for the option.
         if (value === undefined || !(error instanceof QuotaExceededError)) throw error
@@ -244,20 +276,21 @@ export class Config {
     return decodeRetention((await this.#context.kv.read(this.#keys.retention, options)).row?.value)
   }
 
-  async #head (key: string, signal: AbortSignal | undefined): Promise<Head> {
-    const { row } = await this.#context.kv.read(this.#keys.head(key), { signal })
-    return row === undefined ? { version: 0, value: undefined } : { version: row.version, value: decodeStored(row.value).value }
+  /** Returns the jumps up to the last write of these rows. */
+  async #jumpsFor (rows: ReadonlyArray<Row | undefined>, options: ReadOptions | undefined): Promise<readonly Jump[]> {
+    const newest = rows.reduce((a, b) => (b?.modRevision ?? 0) > (a?.modRevision ?? 0) ? b : a, undefined)
+    return newest === undefined ? [] : (await this.#context.jumpsUpTo(newest.modRevision, newest.key, options ?? {})).jumps
   }
 
-  #newVersion (key: string, version: number, stored: Uint8Array, kept: number): TxnOperation[] {
+  #newVersion (key: string, count: number, stored: Uint8Array, kept: number): TxnOperation[] {
     return [
       { type: 'set', key: this.#keys.head(key), value: stored },
-      { type: 'set', key: this.#keys.version(key, version), value: stored },
+      { type: 'set', key: this.#keys.version(key, count), value: stored },
       // Limited, because a writer may keep far fewer versions than the previous one. Later writes delete the rest.
       {
         type: 'deleteRange',
         from: this.#keys.version(key, 0),
-        to: this.#keys.version(key, Math.max(0, version - kept + 1)),
+        to: this.#keys.version(key, Math.max(0, count - kept + 1)),
         limit: 1_000
       }
     ]
@@ -274,17 +307,9 @@ export class Config {
     }
   }
 
-  #entry (row: Row): ConfigEntry | undefined {
-    const { value, metadata } = decodeStored(row.value)
-    if (value === undefined) return undefined
-    return { key: this.#keyOf(row.key), value, version: row.version, revision: row.modRevision, metadata }
-  }
-
-  #eventOf ({ row, revision }: WatchEvent): ConfigEvent | undefined {
-    if (row === undefined) return undefined
-    const entry = this.#entry(row)
-    if (entry !== undefined) return { type: 'set', ...entry }
-    return { type: 'delete', key: this.#keyOf(row.key), version: row.version, revision, metadata: decodeStored(row.value).metadata }
+  #entry (row: Row, jumps: readonly Jump[]): ConfigEntry | undefined {
+    const { value, version, revision, metadata } = toVersion(row.version, row, jumps)
+    return value && { key: this.#keyOf(row.key), value, version, revision, metadata }
   }
 
   #heads (prefix: unknown): Uint8Array {
@@ -297,37 +322,14 @@ export class Config {
   #name (key: string): string { return `${key} of project ${this.project}` }
 }
 
+function toVersion (count: number, { modRevision, value }: Row, jumps: readonly Jump[]): ConfigVersion {
+  return { version: versionAt(count, modRevision, jumps), revision: modRevision, ...decodeStored(value) }
+}
+
 /** Returns the metadata without the fields that are undefined. */
 function checkMetadata (metadata: unknown = {}): ConfigMetadata {
   const isObject = typeof metadata === 'object' && metadata !== null
   const given = isObject ? Object.fromEntries(Object.entries(metadata).filter(([, field]) => field !== undefined)) : undefined
   if (isMetadata(given)) return given
   throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
-}
-
-/** Changes of a configuration. `return()` closes the watch at once, even while `next()` is pending or before it was first called. */
-class ConfigWatch implements AsyncIterableIterator<ConfigEvent> {
-  readonly #watch: Watch
-  readonly #toEvent: (event: WatchEvent) => ConfigEvent | undefined
-
-  constructor (watch: Watch, toEvent: (event: WatchEvent) => ConfigEvent | undefined) {
-    this.#watch = watch
-    this.#toEvent = toEvent
-  }
-
-  async next (): Promise<IteratorResult<ConfigEvent, undefined>> {
-    for (;;) {
-      const { done, value } = await this.#watch.next()
-      if (done === true) return { done, value: undefined }
-      const event = this.#toEvent(value)
-      if (event !== undefined) return { done: false, value: event }
-    }
-  }
-
-  async return (): Promise<IteratorResult<ConfigEvent, undefined>> {
-    await this.#watch[Symbol.asyncDispose]()
-    return { done: true, value: undefined }
-  }
-
-  [Symbol.asyncIterator] (): this { return this }
 }

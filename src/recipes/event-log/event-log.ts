@@ -1,10 +1,11 @@
-import { CompactedError } from '../../errors.js'
+import { CompactedError, InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkOptions, checkSignal, toBytes } from '../../base/arguments.js'
 import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-rows.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { Listening } from './event-log-listening.js'
 import { checkName, numberOfKey } from '../shared/names.js'
+import { whyForeign } from '../shared/positions.js'
 import { decodeRetention, Retention } from '../shared/retention.js'
 import { handleWatchError, lacksRoom, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
@@ -12,6 +13,7 @@ import { printAs } from '../../base/print-as.js'
 import { scanRows } from '../shared/follow-rows.js'
 import type { EventLogKeys } from './event-log-rows.js'
 import type { Comparison, ReadOptions, Row, TxnOperation, Value, WriteOptions } from '../key-value.js'
+import type { JumpList } from '../shared/positions.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { LogEvent } from './event-log-listening.js'
@@ -30,7 +32,7 @@ export interface EventReadOptions extends AbortOptions {
    * all events that are kept.
    */
   after?: number | undefined
-  /** Maximum number of events. Default 100, at most 10,000. Also limited to 1 MiB. */
+  /** Maximum number of events, at most 10,000. Default: all. */
   limit?: number | undefined
 }
 export interface FollowOptions extends AbortOptions {
@@ -40,11 +42,19 @@ export interface FollowOptions extends AbortOptions {
 
 /** Number of rows to read for the last event. It is nearly always the first of them, unless another program wrote rows there. */
 const LAST = 10
+/** Number of events in one request. */
+const PAGE = 1_000
+/** `read` takes no further page when it has this many bytes. An event counts with `EVENT_BYTES` more. */
+const READ_BYTES = 64 << 20
+const EVENT_BYTES = 200
 /** Number of rows that one command deletes. */
 const TRIM = 1_000
 /** One in this many parts of `retain`: the log is trimmed each time that so many events were appended. */
 const PART = 10
 const RETAIN = { name: 'retain', fallback: 10_000, max: 1_000_000 }
+
+/** The events after the index `from`. Without `more`, there are no others up to `revision`. */
+interface EventPage { readonly events: LogEvent[], readonly more: boolean, readonly revision: number, readonly from: number }
 
 /** A log that keeps all events has checkpoints too, so that a later `retain` need not wait for new ones. */
 const stepOf = (retain: number): number => Math.max(1, Math.floor((retain === Infinity ? RETAIN.fallback : retain) / PART))
@@ -55,7 +65,7 @@ const stepOf = (retain: number): number => Math.max(1, Math.floor((retain === In
  */
 export class EventLog {
   static { printAs(this, 'EventLog', ['name']) }
-  static { traceCalls(this.prototype, { except: ['append', 'emit', 'read'] }) }
+  static { traceCalls(this.prototype, { except: ['append', 'emit', 'page', 'read'] }) }
 
   readonly name: string
   readonly #context: RecipeContext
@@ -93,22 +103,41 @@ export class EventLog {
     return { index }
   }
 
-  /** Returns the oldest events after `after`. Throws CompactedError if some of them were trimmed. */
+  /**
+   * Returns all events after `after`, oldest first, or the first `limit` of them. With one of these options, it stops at about 64 MiB: read
+   * on after the last index until the result is empty.
+   *
+   * @throws TooLargeError at that size, without both options; CompactedError as `follow` does
+   */
   async read (options: EventReadOptions = {}): Promise<LogEvent[]> {
     checkOptions(options, ['after', 'limit', 'signal'], 'the options of read')
-    const limit = checkInteger(options.limit ?? 100, 1, 10_000, 'limit')
-    return (await this.#page(options.after, limit, options.signal)).events
+    const { after, signal } = options
+    const limit = options.limit === undefined ? Infinity : checkInteger(options.limit, 1, 10_000, 'limit')
+    let [events, bytes] = [[] as LogEvent[], 0]
+    while (bytes < READ_BYTES) {
+      const last = events.at(-1)?.index ?? after
+      const page = await this.#page(last, Math.min(PAGE, limit - events.length), signal, after === undefined)
+      // The events so far were trimmed meanwhile, and so were some behind them.
+      if (page.from !== last) [events, bytes] = [[], 0]
+      events.push(...page.events)
+      if (!page.more || events.length === limit) return events
+      bytes = page.events.reduce((sum, { value }) => sum + EVENT_BYTES + value.byteLength, bytes)
+    }
+    // A loop may begin with an `after` that is undefined.
+    if ('after' in options || limit !== Infinity) return events
+    throw new TooLargeError(`Log ${this.name} has more than ${READ_BYTES >> 20} MiB of events: ` +
+      'use follow(), or read({ after, limit }) with the last index of each page')
+  }
+
+  /** @internal Like `read`, for the events that fit into one response. */
+  async page ({ after, limit = PAGE, signal }: EventReadOptions): Promise<Pick<EventPage, 'events' | 'more'>> {
+    return await this.#page(after, limit, signal)
   }
 
   /** Returns the index of the newest event. 0 if there never was one. */
   async lastIndex (options?: AbortOptions): Promise<number> {
     checkSignal(options, 'lastIndex')
-    const { signal } = options ?? {}
-    for await (const row of scanRows(this.#context.kv, { prefix: this.#keys.events, reverse: true, limit: LAST, keysOnly: true, signal })) {
-      const index = indexOf(this.#keys, row)
-      if (index !== undefined) return index
-    }
-    return await this.#trimmedTo(options?.signal)
+    return await this.#lastIndexUpTo(Number.MAX_SAFE_INTEGER, options?.signal)
   }
 
   /** Returns the number of events that were ever appended, including those that are trimmed. */
@@ -118,18 +147,30 @@ export class EventLog {
 
   /**
    * Yields all events after `after` (default: all that are kept), then new ones as they come. Survives the loss of members and connections.
-   * Throws CompactedError if the reader is so slow that events are trimmed before it gets to them.
+   *
+   * @throws CompactedError if events are trimmed before the reader gets to them, or if `after` is from another history: it is beyond the
+   * group's revision, or a restore has skipped it
    */
   follow (options: FollowOptions = {}): AsyncIterableIterator<LogEvent> {
     return new ClosableIterator(left => this.#follow(options, left))
   }
 
-  /** Deletes all events before an index. */
+  /**
+   * Deletes all events before an index. `Number.MAX_SAFE_INTEGER` deletes all events.
+   *
+   * @throws InvalidArgumentError for any other number that the group has not reached or has skipped, such as a date
+   */
   async trim (before: number, options?: AbortOptions): Promise<void> {
     checkSignal(options, 'trim')
     checkInteger(before, 0, Number.MAX_SAFE_INTEGER, 'before')
-    // Never beyond the last event. Otherwise the next event would count as trimmed, and readers that are up to date would get an error.
-    await this.#trimThrough(Math.min(before - 1, await this.lastIndex({ signal: options?.signal })), options?.signal)
+    const [last, signal] = [Math.max(0, before - 1), options?.signal]
+    const why = before === Number.MAX_SAFE_INTEGER ? undefined : whyForeign(last, await this.#jumpsUpTo(last, signal))
+    if (why !== undefined) {
+      throw new InvalidArgumentError(`Cannot trim log ${this.name} before ${before}, which is no index of it: ${why}. ` +
+        'Pass the index of the first event to keep, and not a date')
+    }
+    // The mark is the index of an event. Otherwise a reader that has seen all trimmed events would get an error.
+    await this.#trimThrough(await this.#lastIndexUpTo(last, signal), signal)
   }
 
   /**
@@ -160,7 +201,7 @@ export class EventLog {
     using linked = new LinkedSignal([options.signal, this.#context.signal, left])
     const { signal } = linked
     for (;;) {
-      const { events, revision, from } = await retryTransient(this.#context, signal, async () => await this.#page(after, 1_000, signal))
+      const { events, revision, from } = await retryTransient(this.#context, signal, async () => await this.#page(after, PAGE, signal))
       after = from
       for (const event of events) {
         after = event.index
@@ -169,8 +210,6 @@ export class EventLog {
       if (events.length > 0) continue
       try {
         for await (const event of this.#live(revision, signal)) {
-          // `after` may be an index in the future. Events up to it are skipped.
-          if (event.index <= after) continue
           after = event.index
           yield event
         }
@@ -181,31 +220,54 @@ export class EventLog {
     }
   }
 
+  /** @param skipsTrimmed - goes on with the oldest event that is kept, if some after `after` are trimmed */
   async #page (
-    after: number | undefined, limit: number, signal: AbortSignal | undefined
-  ): Promise<{ events: LogEvent[], revision: number, from: number }> {
+    after: number | undefined, limit: number, signal: AbortSignal | undefined, skipsTrimmed = after === undefined
+  ): Promise<EventPage> {
     if (after !== undefined) checkInteger(after, 0, Number.MAX_SAFE_INTEGER, 'after')
     for (let from = after ?? await this.#trimmedTo(signal); ;) {
       const found = await this.#eventsBehind(from, limit, signal)
-      // Checked after the page was read, to notice events that were trimmed in the meantime.
-      const trimmed = await this.#trimmedTo(signal)
+      // Checked after the page was read, to notice a trim or a recovery in the meantime.
+      const [trimmed] = await Promise.all([this.#trimmedTo(signal), this.#checkPosition(after ?? 0, found.revision, signal)])
       if (trimmed <= from) return { ...found, from }
-      if (after !== undefined) {
+      if (!skipsTrimmed) {
         throw new CompactedError(`Events of log ${this.name} up to index ${trimmed} are trimmed, so there is a gap after ${after}`, trimmed)
       }
       from = trimmed
     }
   }
 
+  /** Refuses a position that was saved in another group. `revision` is the latest one. */
+  async #checkPosition (after: number, revision: number, signal: AbortSignal | undefined): Promise<void> {
+    const why = after === 0 ? undefined : whyForeign(after, { ...await this.#jumpsUpTo(revision, signal), revision })
+    if (why === undefined) return
+    throw new CompactedError(`Cannot read log ${this.name} after index ${after}, which is from another history: ${why}. ` +
+      'Build your state again, and read without "after"')
+  }
+
+  async #jumpsUpTo (revision: number, signal: AbortSignal | undefined): Promise<JumpList> {
+    return await this.#context.jumpsUpTo(revision, this.#keys.trimmed, { signal })
+  }
+
   /** Returns the next events after an index. Empty if there are none up to `revision`. */
-  async #eventsBehind (index: number, limit: number, signal: AbortSignal | undefined): Promise<{ events: LogEvent[], revision: number }> {
+  async #eventsBehind (index: number, limit: number, signal: AbortSignal | undefined): Promise<Omit<EventPage, 'from'>> {
     for (let after: Uint8Array | undefined = this.#keys.behind(index); ;) {
       const { rows, revision, next } = await this.#context.kv.scan({ prefix: this.#keys.events, after, limit, signal })
       const events = rows.flatMap(row => this.#eventOf(row))
       // A page may consist only of rows that were not written by `append`.
-      if (events.length > 0 || next === undefined) return { events, revision }
+      if (events.length > 0 || next === undefined) return { events, more: next !== undefined, revision }
       after = next
     }
+  }
+
+  /** Returns the index of the newest event up to an index, or else the index up to which the log is trimmed. */
+  async #lastIndexUpTo (last: number, signal: AbortSignal | undefined): Promise<number> {
+    const range = { from: this.#keys.events, to: this.#keys.behind(last) }
+    for await (const row of scanRows(this.#context.kv, { ...range, reverse: true, limit: LAST, keysOnly: true, signal })) {
+      const index = indexOf(this.#keys, row)
+      if (index !== undefined) return index
+    }
+    return await this.#trimmedTo(signal)
   }
 
   async * #live (revision: number, signal: AbortSignal | undefined): AsyncGenerator<LogEvent> {

@@ -1,9 +1,10 @@
 import type { ClaimContext, GrantedLease, OfGroup, OwnLease } from './granting-group.js'
 import type { Grant, GrantContext, KeepOptions } from './late-grant.js'
-import type { KeyValue, LeaseOptions, Page, ScanOptions, Watch, WatchOptions, WriteOptions } from '../key-value.js'
+import type { KeyValue, LeaseOptions, Page, ReadOptions, ScanOptions, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
+import type { JumpList } from './positions.js'
 import type { RenewedLease } from './renewals.js'
 import type { RunningWork } from './running-work.js'
 
@@ -51,6 +52,11 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   readonly watchUrgently?: (options: WatchOptions) => Promise<Watch>
   /** Returns the pages of `kv.rows`, with their revisions. */
   readonly pagesOf: (options: ScanOptions) => AsyncIterable<Pick<Page, 'rows' | 'revision'>>
+  /**
+   * Returns where the group's numbers have jumped, up to `revision` at least, or up to now if it has not reached that. Needs the right to
+   * read `key`.
+   */
+  readonly jumpsUpTo: (revision: number, key: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<JumpList>
   /** One long poll at the leader, which tells idle consumers in turn when to take. */
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
   /** Asks the leader how long the ready items of a queue have waited. */

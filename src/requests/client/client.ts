@@ -248,7 +248,7 @@ export class Client extends AdminHandle implements ClientApi {
     checkOptions(options, CALL_OPTIONS, 'the options of barrier')
     try {
       this.context.signal.throwIfAborted()
-      return await this.#reads.barrier(options ?? undefined)
+      return await this.withMirrors(await this.#reads.barrier(options ?? undefined), options)
     } catch (error) {
       throw forCaller(error, options)
     }

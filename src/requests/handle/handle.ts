@@ -13,10 +13,12 @@ import { readResult, readResultOf, unreadableResult } from '../protocol/kv-resul
 import { checkCount, checkTopic } from '../../api/kv-limits.js'
 import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
+import { KnownJumps } from './known-jumps.js'
 import { holdLease, keepLease } from './lease.js'
 import { lastKey, listPages, wholeList } from './list-pages.js'
 import { Confirmations } from './mirror/confirmations.js'
 import { openBytesMirror, openMirror } from './mirror/mirror.js'
+import { OpenMirrors } from './mirror/open-mirrors.js'
 import { holdingsOf } from '../../recipes/shared/granting-group.js'
 import { graceOf, ttlInGroup } from '../../recipes/shared/lease-ttl.js'
 import { Renewals } from '../../recipes/shared/renewals.js'
@@ -30,6 +32,7 @@ import { election } from '../../recipes/lock/election.js'
 import { lock, tryLock } from '../../recipes/lock/lock.js'
 import { semaphore } from '../../recipes/lock/semaphore.js'
 import { Config } from '../../recipes/config/config.js'
+import { isOfConfig } from '../../recipes/config/config-rows.js'
 import { EventLog } from '../../recipes/event-log/event-log.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import { noteAcknowledgements } from '../../recipes/queue/queue-transaction.js'
@@ -98,7 +101,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   abstract ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>>
   /**
    * Resolves once everything committed before the call is applied: on this member, or on the member that a client sends its next query to.
-   * Returns the index.
+   * Also waits for the handle's mirrors. Returns the index.
    */
   abstract barrier (options?: AbortOptions): Promise<number>
   /**
@@ -114,6 +117,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
   #restarts: TaskLimit | undefined
   #watchStarts: WatchStarts | undefined
   #confirmations: Confirmations | undefined
+  #mirrors: OpenMirrors | undefined
+  #knownJumps: KnownJumps | undefined
   #recipes: RecipeContext | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
@@ -218,9 +223,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const limits = { min: 1, max: Number.MAX_SAFE_INTEGER, integer: true }
     const first = options.revision === undefined ? undefined : checkNumber(options.revision, 1, 'revision', limits)
     const starts = this.#watchStarts ??= new WatchStarts(clock, async signal => await this.latestRevision({ signal }))
+    // Recipes watch their rows from a revision that they have just read. Only a configuration passes on that of the program.
+    const isSaved = first !== undefined && (span.from[0] !== 0 || isOfConfig(span.from))
     return new KvWatch({
       namespace: this.namespace,
       revision: await starts.begin(first, options.signal),
+      reached: isSaved ? async (wanted, signal) => (await this.#jumps.upTo(wanted, span, { signal })).revision : undefined,
       poll: async (position, signal, progress) => {
         const query = { type: 'changes' as const, span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }
         return await this.ask(query, { signal, progress, urgentUntil })
@@ -232,6 +240,14 @@ export abstract class KvHandle implements KeyValue, Recipes {
     })
   }
 
+  get #jumps (): KnownJumps { return this.#knownJumps ??= new KnownJumps(this, this.#presentGroup) }
+
+  /** Resolves with the index of a barrier once the mirrors have passed it too. */
+  protected async withMirrors (index: number, options: AbortOptions | undefined): Promise<number> {
+    await this.#mirrors?.catchUp(options?.signal)
+    return index
+  }
+
   async mirror (options?: MirrorOptions): Promise<BytesMirror> { return await openBytesMirror(this.#mirrorHandle, options) }
 
   get #mirrorHandle (): MirrorHandle {
@@ -239,11 +255,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   #mirrorSource (prefix: Uint8Array): MirrorSource {
-    const { namespace, context: { clock, random, log } } = this
+    const { namespace, base, context: { clock, random, log } } = this
     const [span, clusterId] = [toSpan({ prefix }), this.#presentGroup]
     return {
       clock, random, log, clusterId,
       confirmations: this.#confirmations ??= new Confirmations(clock, clusterId, async () => await this.latestRevision()),
+      mirrors: base.#mirrors ??= new OpenMirrors(namespace, base.context, async signal => await base.latestRevision({ signal })),
       latestRevision: async signal => await this.latestRevision({ signal }),
       pages: (consistency, signal) => KvHandle.pagesOf(this, { prefix, consistency, signal }),
       firstChange: async (revision, signal) =>
@@ -342,6 +359,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       live: this.#live,
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
       pagesOf: options => KvHandle.pagesOf(this, options),
+      jumpsUpTo: async (revision, key, { signal, peer } = {}) => await this.#jumps.upTo(revision, toSpan({ key }), { signal, peer }),
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
       waitsOf: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
       countTickets: async (semaphore, permits, signal) => await this.ask({ type: 'tickets', semaphore, permits }, { signal }),

@@ -1,5 +1,5 @@
 import { nextTurn } from '../../base/async/clock.js'
-import { whenAborted } from '../../base/async/signals.js'
+import { unlessAborted } from '../../base/async/signals.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
 import type { Clock } from '../../base/async/clock.js'
 
@@ -31,9 +31,7 @@ export class WatchStarts {
     signal?.throwIfAborted()
     const next = this.#next ??= { signal, latest: Promise.resolve().then(() => this.#request()) }
     if (next.signal !== signal) next.signal = undefined
-    return new Promise((resolve, reject) => {
-      next.latest.then(resolve, reject).finally(whenAborted(signal, () => { reject(signal?.reason) }))
-    })
+    return unlessAborted(next.latest, signal)
   }
 
   #request (): Promise<number> {

@@ -2,6 +2,7 @@ import { retry } from '../../base/async/backoff.js'
 import { forCaller } from '../../base/caller-stack.js'
 import { CompactedError } from '../../errors.js'
 import { isTransient } from '../../base/failures.js'
+import { aheadError } from '../../recipes/shared/positions.js'
 import { laterPosition } from '../protocol/queries.js'
 import { PolledEvents } from './polled-events.js'
 import { printAs } from '../../base/print-as.js'
@@ -23,6 +24,8 @@ export interface WatchInit {
   readonly namespace: string
   /** The first revision that the watch reports. */
   readonly revision: number
+  /** For a first revision that the program has passed. Returns one that the group has reached: at least `wanted`, or else its latest. */
+  readonly reached?: ((wanted: number, signal: AbortSignal) => Promise<number>) | undefined
   /** Requests the changes from a position on. Waits for a while if there are none. Each call may reach another member. */
   readonly poll: (position: WatchPosition, signal: AbortSignal, progress: WatchProgress) => Promise<Answer<'changes'>>
   readonly clock: Clock
@@ -49,6 +52,15 @@ export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
   constructor (private readonly init: WatchInit) {
     super(init.signals, `The watch of ${init.namespace} is closed: begin another at its revision`)
     this.#position = { revision: init.revision, skip: 0 }
+    this.#checkStart().catch((error: unknown) => { this.end(error) })
+  }
+
+  /** Runs at once, and not with the first poll, because the group may have passed a wrong revision by then. */
+  async #checkStart (): Promise<void> {
+    const { namespace, revision, reached } = this.init
+    if (reached === undefined) return
+    const latest = await this.#retry(async () => await reached(revision - 1, this.signal))
+    if (revision > latest + 1) throw aheadError(namespace, revision, latest)
   }
 
   get revision (): number { return this.ready[0]?.revision ?? this.#reached.revision }
@@ -66,7 +78,7 @@ export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
   /** An error ends the watch for good. */
   protected async poll (): Promise<void> {
     try {
-      this.#take(await this.#ask())
+      this.#take(await this.#retry(async () => await this.init.poll(this.#reached, this.signal, this.#progress)))
     } catch (error) {
       this.#begun = []
       this.end(error)
@@ -80,10 +92,10 @@ export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
     super.end(reason)
   }
 
-  async #ask (): Promise<Answer<'changes'>> {
-    const { clock, random, log, namespace, poll } = this.init
+  async #retry<T> (request: () => Promise<T>): Promise<T> {
+    const { clock, random, log, namespace } = this.init
     const { signal } = this
-    return await retry(async () => await poll(this.#reached, signal, this.#progress), {
+    return await retry(request, {
       clock, random, signal,
       backoff: RETRY,
       check: error => {

@@ -59,6 +59,7 @@ export class CronWorld extends World {
       leaseWithGrace: () => { throw new Error('not for a scheduler') },
       waitsOf: () => { throw new Error('not for cron') }, countTickets: () => { throw new Error('not for cron') },
       pagesOf: () => { throw new Error('not for cron') },
+      jumpsUpTo: () => { throw new Error('not for cron') },
       renew: () => { throw new Error('not used') }, keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
       kv: client, live: client, clock: client.process, requestMs: 10_000, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => {
         throw new Error('not for a scheduler')

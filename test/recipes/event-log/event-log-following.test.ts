@@ -52,16 +52,6 @@ describe('a follower', () => {
     expect(await coming).toBe('CompactedError')
   })
 
-  it('that starts after a future index gets no event before it', async () => {
-    const log = world.client().eventLog('l')
-    const after = world.group.kv.revision + 3
-    const coming = world.client().eventLog('l').follow({ after }).next()
-    await world.advance(1_000)
-    const indexes: number[] = []
-    while (indexes.length < 5) indexes.push((await world.run(log.append('x'))).index)
-    expect((await world.run(coming)).value).toMatchObject({ index: indexes.find(index => index > after) })
-  })
-
   // A client with the right to write can create any row.
   it.each([
     ['is too short', Uint8Array.of(0xff)],

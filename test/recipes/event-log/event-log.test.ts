@@ -156,7 +156,7 @@ describe('event log', () => {
   it('keeps later events after a trim beyond the end', async () => {
     const log = world.client().eventLog('l')
     await world.run(log.append('old'))
-    await world.run(log.trim(1e12))
+    await world.run(log.trim(Number.MAX_SAFE_INTEGER))
     await world.run(log.append('new'))
     expect((await world.run(log.read())).map(text)).toEqual(['new'])
   })
@@ -166,7 +166,7 @@ describe('event log', () => {
     const client = world.client()
     const { events } = eventLogKeys('l')
     for (let i = 0; i < 25; i++) await world.run(client.txn({ then: Array.from({ length: 100 }, () => ({ type: 'append', prefix: events, value: '' })) }))
-    await world.run(log.trim(1e12))
+    await world.run(log.trim(Number.MAX_SAFE_INTEGER))
     expect(kept('l')).toBe(0)
   })
 
@@ -174,7 +174,7 @@ describe('event log', () => {
     const [client, log] = [world.client(), world.client().eventLog('l')]
     const { index } = await world.run(log.append('a'))
     for (const value of ['x', 'y']) await world.run(client.set('unrelated', value))
-    await world.run(log.trim(1e12))
+    await world.run(log.trim(Number.MAX_SAFE_INTEGER))
     expect(await world.run(log.read({ after: index }))).toEqual([])
     expect(await world.run(log.lastIndex())).toBe(index)
   })

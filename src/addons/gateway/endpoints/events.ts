@@ -100,10 +100,9 @@ export const eventEndpoints: readonly Endpoint[] = [
         }
       }
       const { after, limit } = query
-      const found = await events.read({ after, limit, signal })
-      const page = { events: found.map(({ index, value }) => ({ index, ...toBytesFields('event', value) })) }
-      const last = found.at(-1)
-      return last !== undefined && await events.lastIndex({ signal }) > last.index ? { ...page, more: true } : page
+      const found = await events.page({ after, limit, signal })
+      const page = { events: found.events.map(({ index, value }) => ({ index, ...toBytesFields('event', value) })) }
+      return found.more ? { ...page, more: true } : page
     }
   })
 ]

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { CompactedError, InvalidArgumentError } from '../../../errors.js'
+import { aheadError } from '../../../recipes/shared/positions.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, checkOpenKey, optionalBytes, queryNumber, toBytesFields, toRowJson } from '../schemas.js'
 import { noContent } from '../reply.js'
@@ -42,10 +43,16 @@ async function * changesOf (first: number, follow: () => AsyncIterable<Uint8Arra
   }
 }
 
-/** A watch reports missing rights only with its first poll, when the status is sent already. A read needs the same rights. */
-async function checkMayRead (client: Client, range: KeyRange & { key?: Uint8Array }, signal: AbortSignal): Promise<void> {
-  if (range.key === undefined) await client.scan({ ...range, limit: 1, keysOnly: true, consistency: 'stale', signal })
-  else await client.read(range.key, { consistency: 'stale', signal })
+async function * refusalOf (error: CompactedError): AsyncGenerator<ServerEvent> { yield toCompactedEvent(error) }
+
+/**
+ * Returns a revision that the group has reached: at least `wanted`, or else its latest. It also needs the rights of the watch, which would
+ * report their lack only when the status is sent already.
+ */
+async function reachedRevision (client: Client, range: KeyRange, wanted: number, signal: AbortSignal): Promise<number> {
+  const page = { ...range, limit: 1, keysOnly: true, signal }
+  const { revision } = await client.scan({ ...page, consistency: 'stale' })
+  return revision >= wanted ? revision : (await client.scan(page)).revision
 }
 
 function toChangeJson (event: WatchEvent): object {
@@ -67,7 +74,8 @@ export const watchEndpoints: readonly Endpoint[] = [
     answers: {
       200: {
         description: 'Events "ready" (with the revision before the first change), "change" (with a revision and its changes), and ' +
-          '"compacted" at the end if the client was too slow. The id of an event is its revision, so browsers resume by themselves',
+          '"compacted" at the end if the client was too slow, or its revision is from another group. The id of an event is its revision, ' +
+          'so browsers resume by themselves',
         body: 'events'
       },
       ...overAnswer
@@ -81,7 +89,12 @@ export const watchEndpoints: readonly Endpoint[] = [
       const last = lastEventId(request)
       const revision = last === undefined ? query.revision : last + 1
       const range = key !== undefined ? { key } : prefix === undefined || prefix.byteLength === 0 ? {} : { prefix }
-      if (!isOperator) await checkMayRead(client, range, signal)
+      if (!isOperator || revision !== undefined) {
+        // A shared watch would wait for a revision that is ahead.
+        const wanted = (revision ?? 1) - 1
+        const reached = await reachedRevision(client, range, wanted, signal)
+        if (reached < wanted) return stream(() => refusalOf(aheadError(namespace, wanted + 1, reached)))
+      }
       const begin = (revision: number | undefined, signal: AbortSignal): Promise<Watch> => client.watch({ ...range, revision, signal })
       await using watch = await begin(revision, signal)
       const first = watch.revision

@@ -1,5 +1,5 @@
 import { Backoff } from '../../../base/async/backoff.js'
-import { LinkedSignal, pause, whenAborted } from '../../../base/async/signals.js'
+import { LinkedSignal, pause, unlessAborted, whenAborted } from '../../../base/async/signals.js'
 import { isTransient } from '../../../base/failures.js'
 import {
   CompactedError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, messageOf, NamespaceDeletedError, NotAuthorizedError,
@@ -8,6 +8,7 @@ import {
 import { momentOf, msSince } from './confirmations.js'
 import { MirrorRows } from './mirror-rows.js'
 import type { Confirmations, Moment } from './confirmations.js'
+import type { OpenMirrors } from './open-mirrors.js'
 import type { MirrorRowsInit } from './mirror-rows.js'
 import type { Clock } from '../../../base/async/clock.js'
 import type { Log } from '../../../base/log.js'
@@ -35,6 +36,7 @@ export interface MirrorSource {
   readonly random: () => number
   readonly log: Log
   readonly confirmations: Confirmations
+  readonly mirrors: OpenMirrors
   readonly clusterId: () => string | undefined
   readonly latestRevision: (signal: AbortSignal) => Promise<number>
   readonly pages: (consistency: LoadConsistency, signal: AbortSignal) => AsyncIterable<Pick<Page, 'rows' | 'revision'>>
@@ -63,6 +65,10 @@ export class MirrorFeed<V> {
   #confirmedAt: Moment = { now: -Infinity, wall: -Infinity }
   /** Returns a revision up to which the present watch has brought all changes. */
   #watched: () => number = () => 0
+  /** Each is called once, when the rows have changed, or were replaced or dropped. */
+  readonly #waiting = new Set<() => void>()
+  /** Ends the present watch, so that the rows are loaded again. */
+  #abandon: (error: unknown) => void = () => {}
 
   constructor (private readonly init: MirrorFeedInit<V>) {
     for (const signal of init.signals) whenAborted(this.#ending.signal, whenAborted(signal, () => { this.end(signal?.reason) }))
@@ -81,15 +87,35 @@ export class MirrorFeed<V> {
   async start (consistency: LoadConsistency): Promise<void> {
     try {
       while (!await this.#load(consistency));
+      this.#ending.signal.throwIfAborted()
     } catch (error) {
       this.end(error)
       throw error
     }
+    this.init.mirrors.add(this)
     this.#run().catch((error: unknown) => { this.end(error) })
+  }
+
+  /** Resolves once the rows have reached a revision, also through a new load, or once reads throw. */
+  async reach (revision: number, signal: AbortSignal): Promise<void> {
+    const backoff = new Backoff(WHILE_BEHIND, this.init.random)
+    for (let rows = this.#rows; rows !== undefined; rows = this.#rows) {
+      try {
+        await this.#catchUp(rows, revision, signal)
+        if (rows === this.#rows) return
+      } catch (error) {
+        signal.throwIfAborted()
+        if (rows !== this.#rows) continue
+        // The watch may not notice a refusal or another group before its next confirmation.
+        if (!isTransient(error)) this.#abandon(error)
+        await this.#nextChange(backoff.next(), signal)
+      }
+    }
   }
 
   end (reason: unknown): void {
     if (this.#ending.signal.aborted) return
+    this.init.mirrors.delete(this)
     this.#drop(reason)
     this.#ending.abort(reason)
   }
@@ -98,6 +124,22 @@ export class MirrorFeed<V> {
     this.#lastRevision = this.revision
     this.#rows = undefined
     this.#failure = reason
+    this.#wake()
+  }
+
+  #wake (): void { for (const wake of this.#waiting) wake() }
+
+  /** Resolves when the rows change, and after `ms` at the latest. */
+  async #nextChange (ms: number, signal: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = this.init.clock.setTimer(ms, resolve)
+    this.#waiting.add(resolve)
+    try {
+      await unlessAborted(promise, signal)
+    } finally {
+      timer.cancel()
+      this.#waiting.delete(resolve)
+    }
   }
 
   /** Rejects when the mirror ends. */
@@ -111,7 +153,7 @@ export class MirrorFeed<V> {
         while (!isLoaded) isLoaded = await this.#load('linearizable')
         afterGap.reset()
         afterRefusal.reset()
-        await this.#watchWhile(this.rows, async until => await this.#keepConfirming(this.rows, until))
+        await this.#follow(this.rows)
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof NamespaceDeletedError) throw error
@@ -135,18 +177,20 @@ export class MirrorFeed<V> {
     if (clusterId() !== rows.clusterId) return false
     signal.throwIfAborted()
     this.#rows = rows
+    this.#watched = () => 0
     if (consistency !== 'stale') this.#confirmedAt = startedAt
+    this.#wake()
     return true
   }
 
-  /** Applies changes to the rows while a task runs. Rejects if the rows need a new load. */
-  async #watchWhile (rows: MirrorRows<V>, task: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  /** Applies changes to the rows, and confirms them. Rejects when they need a new load. */
+  async #follow (rows: MirrorRows<V>): Promise<never> {
     const done = new AbortController()
     using either = new LinkedSignal([this.#ending.signal, done.signal])
-    this.#watched = () => 0
+    const abandoned = new Promise<never>((_resolve, reject) => { this.#abandon = reject })
     const applying = this.#applyChanges(rows, either.signal)
     try {
-      await Promise.race([applying, task(either.signal)])
+      return await Promise.race([applying, this.#keepConfirming(rows, either.signal), abandoned])
     } finally {
       done.abort()
       // A schema may still be checking a change, which must not be applied after those of the next watch.
@@ -163,6 +207,7 @@ export class MirrorFeed<V> {
     for (;;) {
       const events = await changes.nextBatch()
       await rows.apply(events.map(({ key, row }) => ({ key, value: row?.value })), events[events.length - 1].revision)
+      this.#wake()
     }
   }
 
@@ -189,12 +234,12 @@ export class MirrorFeed<V> {
 
   /**
    * Resolves when the rows have reached a revision. That may be one of other keys, of which a watch says nothing, so it asks for the next
-   * change of its own keys. A group without writes needs no such request.
+   * change of its own keys. A group without writes needs no such request. Also resolves when the rows are replaced or dropped.
    */
   async #catchUp (rows: MirrorRows<V>, revision: number, signal: AbortSignal): Promise<void> {
-    const { clock, random, firstChange } = this.init
+    const { random, firstChange } = this.init
     const backoff = new Backoff(WHILE_BEHIND, random)
-    for (;;) {
+    while (rows === this.#rows) {
       signal.throwIfAborted()
       this.#checkGroup(rows)
       rows.reach(this.#watched())
@@ -205,7 +250,7 @@ export class MirrorFeed<V> {
       this.#checkGroup(rows)
       // A watch that waits survives a compaction, so it decides whether there is a gap.
       if (answer.compacted === undefined) rows.reach((answer.changes[0] ?? answer.next).revision - 1)
-      if (rows.revision < from) await pause(clock, backoff.next(), signal)
+      if (rows.revision < from) await this.#nextChange(backoff.next(), signal)
     }
   }
 
