@@ -47,6 +47,7 @@ export const NEEDED_SETS = {
   streamedSnapshots: 14,
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
   boundedCounters: 15, offers: 15,
+  exactExpiry: 16,
   heldTickets: 16
 } as const
 

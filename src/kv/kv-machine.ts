@@ -198,6 +198,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   get revision (): number { return this.#revision }
   /** Only for the migration, which replays an old log with the revisions that it had. */
   set revision (revision: number) { this.#revision = revision }
+  get commandSet (): number { return this.#commandSet }
   get compacted (): number { return this.#history.compacted }
   get history (): KvState['history'] { return this.#history }
 
@@ -744,7 +745,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (tables === this.#tables) this.#names.loaded(region, names)
   }
 
-  async #page ({ limit, maxBytes, keysOnly, ...span }: RowsOptions, top?: Layer): Promise<RowsPage> {
+  async #page ({ limit, maxBytes, keysOnly, skips, ...span }: RowsOptions, top?: Layer): Promise<RowsPage> {
     const share = this.#serving
     while (!this.#unstage(share)) await share.turn()
     const revision = this.#revision
@@ -752,13 +753,17 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const page = new PageBuilder(limit, maxBytes, keysOnly === true)
     // Each waiter for a lock reads a short page. A scan of the store would step over the tombstones of all earlier tickets.
     const known = limit < MAX_CELLS_NOW ? this.#names.keys({ table: 'row', ...span }, limit + 1, span.reverse) : undefined
-    if (known !== undefined && (top?.size ?? 0) === 0) {
+    if (known !== undefined && (top?.size ?? 0) === 0 && skips === undefined) {
       for (const key of known) if (!page.add(this.#indexedCell('row', key))) break
       return page.finish(revision)
     }
     const layers = top === undefined ? this.#layers : [...this.#layers, top]
-    for await (const cells of this.#tables.scan(layers, { table: 'row', limit: limit + 1, ...span, share })) {
-      if (!cells.every(cell => page.add(cell))) break
+    for await (const cells of this.#tables.scan(layers, { table: 'row', ...skips === undefined && { limit: limit + 1 }, ...span, share })) {
+      for (let i = 0; i < cells.length; i++) {
+        // Each check may read from the disk.
+        if (skips !== undefined && mayPauseAt(i) && share.isOver) await share.turn()
+        if (skips?.(cells[i].cell.row as KvRow) !== true && !page.add(cells[i])) return page.finish(revision)
+      }
     }
     return page.finish(revision)
   }

@@ -156,6 +156,8 @@ export interface RowsOptions extends KeySpan {
   readonly reverse?: boolean
   /** Whether to leave the values out. All other fields of the rows are as always. A page also ends after many bytes of values were read. */
   readonly keysOnly?: boolean
+  /** Leaves out rows. They count for no limit. */
+  readonly skips?: ((row: KvRow) => boolean) | undefined
 }
 
 /** A page of rows. `more`: whether more rows follow. */
@@ -206,6 +208,8 @@ export interface KvState {
   readonly revision: number
   /** The last applied log index. */
   readonly appliedIndex: number
+  /** The group's command set at that index. */
+  readonly commandSet: number
   /** The highest revision of the groups that this one has absorbed in merges, or 0. */
   readonly absorbedRevision: number
   /** The quota and its usage. Undefined if there is none. */

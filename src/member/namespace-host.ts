@@ -38,7 +38,7 @@ import { SnapshotReads } from '../requests/member/snapshot-reads.js'
 import { refuseWeakFounding } from './membership/weak-key.js'
 import { splitWarning } from './membership/split-warning.js'
 import { policyOf } from '../access/policy-edits.js'
-import { LocalKv } from '../kv/local/local-kv.js'
+import { LocalKv, presentRow } from '../kv/local/local-kv.js'
 import { MachineQueries } from '../kv/local/machine-queries.js'
 import { MemberQueries } from '../kv/local/member-queries.js'
 import { CronWorkerPresence } from '../kv/leader/cron-worker-presence.js'
@@ -283,7 +283,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       stamp: command => kv.stamp(PendingWrite.of(command)),
       hasQuota: () => kv.state?.quota !== undefined,
       ownRow: async (key, signal) => {
-        return await (await kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal })).kv.row(key)
+        return presentRow(await kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal }, [key]), key)
       },
       onAbsorbed: winner => { this.membership?.leaveFor(winner) },
       onProgress: detail => { this.formation.report('merging', detail) }

@@ -385,6 +385,8 @@ export const CRON_ROOT = '\0cron/'
 /** {@link CRON_ROOT} as bytes. */
 export const CRON_ROWS = new TextEncoder().encode(CRON_ROOT)
 export const MAX_TXN_RANGES = 32
+/** Maximum number of expired keys, not yet deleted, that the ranges of one command step over. */
+export const MAX_SKIPPED_KEYS = 100_000
 /** Maximum bytes of keys and values that one transaction can read. The first key is always read. */
 export const MAX_TXN_READ = 4 * 1024 * 1024
 /** Limits of a lease's time to live, in milliseconds. */
@@ -471,6 +473,8 @@ export interface CommandContext {
   readonly owner?: string
   /** Undefined unless the leader has stamped the command: see `needsTime`. */
   readonly stamp?: Stamp
+  /** Counts the expired keys that the command has met. Undefined without a stamp, and before command set 16: see rules/expiry.ts. */
+  readonly expired?: { count: number }
   /** The group's command set at this position in the log. Default: the newest. */
   readonly commandSet?: number
 }

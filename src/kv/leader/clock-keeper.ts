@@ -1,21 +1,23 @@
 import { bulkPauseMs } from '../../scheduling/bulk-pause.js'
 import { equalBytes } from '../../base/bytes.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { messageOf, NotLeaderError } from '../../errors.js'
 import { encodeKvCommand, isPlainWrite, MAX_TIME } from '../index.js'
-import { needsTime } from '../definitions/kv-command.js'
+import { innerOf, needsTime } from '../definitions/kv-command.js'
 import { decodeClock, NOW_KEY, TIMES } from '../rules/clock.js'
 import { peerOf } from '../../wire/index.js'
 import { DateKeeper } from './date-keeper.js'
 import { Downtime } from './downtime.js'
 import { DueShares } from './due-shares.js'
 import { DueWatcher, lookAgainIn, TICK_GAP_MS } from './due-watcher.js'
+import { FirstExpiry } from './first-expiry.js'
 import { MemberClock } from './member-clock.js'
 import { PendingWrite } from '../../requests/protocol/pending-write.js'
 import type { ClockEstimate, OriginNote } from './downtime.js'
 import type { TimedGroup } from './due-watcher.js'
 import type { ClockReading } from './member-clock.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { KvChange, KvRow } from '../index.js'
+import type { KvChange, KvCommand, KvRow } from '../index.js'
 import type { Stamp } from '../commands/kv-types.js'
 import type { PendingCommand } from '../../requests/protocol/pending-write.js'
 import type { Log } from '../../base/log.js'
@@ -33,7 +35,7 @@ export interface MemberClocks {
 
 export interface ClockKeeperInit {
   readonly group: TimedGroup
-  readonly state: Pick<KvState, 'observe' | 'rowNow' | 'rows'>
+  readonly state: Pick<KvState, 'appliedIndex' | 'commandSet' | 'observe' | 'rowNow' | 'rows'>
   readonly clock: Clock
   readonly log: Log
   readonly origin: OriginNote
@@ -44,6 +46,8 @@ export interface ClockKeeperInit {
 /** The state of a member while it leads in `term`. `tickedAt`: the time of the last tick that it has proposed. */
 interface Leading {
   readonly term: number, readonly times: DueWatcher, readonly shares: DueShares, readonly dates: DateKeeper, tickedAt: number
+  /** Index of the last entry that may give a key a ttl. With offers, its caller can go on before the leader has applied it. */
+  expiringIndex: number
   /** Set until the downtime is counted. A stamp before that would forfeit it. */
   counting?: Promise<void> | undefined
   /** Set until the downtime is counted, and the entries that became due in it are handled. */
@@ -57,6 +61,7 @@ interface Leading {
 export class ClockKeeper {
   readonly #time: MemberClock
   readonly #downtime: Downtime
+  readonly #firstExpiry: FirstExpiry
   /** Monotonic time in ms. */
   readonly #startedAt: number
   #leading: Leading | undefined
@@ -68,11 +73,13 @@ export class ClockKeeper {
   constructor (private readonly init: ClockKeeperInit) {
     this.#time = new MemberClock(init.state, init.clock)
     this.#downtime = new Downtime(init)
+    this.#firstExpiry = new FirstExpiry(init)
     this.#startedAt = init.clock.now()
     this.#stopObserving = init.state.observe({
       changed: changes => { this.#changed(changes) },
       replaced: () => {
         this.#time.applied()
+        this.#firstExpiry.replaced()
         this.#compareSoon()
         this.#leading?.times.kick()
         this.#leading?.dates.kick()
@@ -117,13 +124,32 @@ export class ClockKeeper {
    * @throws NotLeaderError if the command needs the time, and this member does not lead. Another leader may have set the clock back.
    */
   stamp (write: PendingWrite): Uint8Array {
+    const { group } = this.init
+    const stampsKeys = this.#mayMeetExpired && commandSetOf(group.status().configuration) >= NEEDED_SETS.exactExpiry
     return withStamp(write, () => {
-      const { namespace } = this.init.group
-      const { role, term } = this.init.group.status()
-      if (role !== 'leader' || term !== this.#leading?.term) throw noStampError(namespace)
+      const { role, term, lastIndex } = group.status()
+      if (role !== 'leader' || term !== this.#leading?.term) throw noStampError(group.namespace)
+      if (write.commands.some(one => isTimed(one) && usesKeys(one.decoded))) this.#leading.expiringIndex = lastIndex + 1
       return { now: this.#time.stamp(term), wall: this.#wall(), term }
-    })
+    }, stampsKeys)
   }
+
+  /** Whether a command that is proposed now may meet a key whose time is over. */
+  get #mayMeetExpired (): boolean {
+    const { group, state } = this.init
+    const unknownUpTo = this.#leading?.expiringIndex ?? group.status().lastIndex
+    return state.appliedIndex < unknownUpTo || this.#hasReached(this.#firstExpiry.time)
+  }
+
+  /** Whether a read may meet a key whose time is over. */
+  get mayReadExpired (): boolean { return this.#hasReached(this.firstExpiry) }
+
+  /** See {@link FirstExpiry.timeForReads}. */
+  get firstExpiry (): number { return this.#firstExpiry.timeForReads }
+
+  get storedTime (): number { return this.#time.stored }
+
+  #hasReached (time: number): boolean { return time !== Infinity && time <= Math.max(this.time(), this.storedTime) }
 
   /** Returns the time of the replicated clock, as far as this member knows it. */
   time (): number { return this.#time.now(this.#leading?.term) }
@@ -144,6 +170,7 @@ export class ClockKeeper {
     const leading: Leading = {
       term,
       tickedAt: -Infinity,
+      expiringIndex: 0,
       times: new DueWatcher(TIMES, this.init, async due => await this.#step(leading, due)),
       shares: new DueShares(TIMES, this.init),
       dates: new DateKeeper({ group, state, clock, log, askWall: async peer => (await this.#exchange(peer))?.wall })
@@ -183,7 +210,11 @@ export class ClockKeeper {
 
   #changed (changes: readonly KvChange[]): void {
     for (const { events } of changes) {
-      for (const event of events) if (event.type === 'put' && event.row.key[0] === 0) this.#written(event.row)
+      for (const event of events) {
+        if ((event.type === 'put' ? event.row.key : event.key)[0] !== 0) continue
+        this.#firstExpiry.changed(event)
+        if (event.type === 'put') this.#written(event.row)
+      }
     }
   }
 
@@ -255,9 +286,22 @@ export function noStampError (namespace: string): NotLeaderError {
 
 const isTimed = (command: PendingCommand): boolean => !isPlainWrite(command.bytes) && needsTime(command.decoded)
 
-/** Stamps the commands that need the time. `read` is called at most once, and returns undefined if the group has no clock yet. */
-export function withStamp (write: PendingWrite, read: () => Stamp): Uint8Array {
-  if (!write.commands.some(isTimed)) return write.bytes
+const isTimedOrOfKeys = (command: PendingCommand): boolean => isPlainWrite(command.bytes) || usesKeys(command.decoded) || isTimed(command)
+
+/** Returns whether a command reads or writes keys that can have a ttl. */
+function usesKeys (command: KvCommand): boolean {
+  switch (command.type) {
+    case 'put': case 'delete': case 'batch': case 'import': case 'rewrite': return true
+    case 'txn': return command.compare.length > 0 || [...command.then, ...command.else].some(op => op.type !== 'push' && op.type !== 'ack')
+    case 'session': case 'owned': return usesKeys(innerOf(command))
+    default: return false
+  }
+}
+
+/** Stamps the commands that need the time, and with `stampsKeys` all commands of keys. `read` is called at most once. */
+export function withStamp (write: PendingWrite, read: () => Stamp, stampsKeys = false): Uint8Array {
+  const needsStamp = stampsKeys ? isTimedOrOfKeys : isTimed
+  if (!write.commands.some(needsStamp)) return write.bytes
   const stamp = read()
-  return write.replace(one => isTimed(one) ? encodeKvCommand({ type: 'stamped', stamp, command: one.bytes }) : undefined).bytes
+  return write.replace(one => needsStamp(one) ? encodeKvCommand({ type: 'stamped', stamp, command: one.bytes }) : undefined).bytes
 }

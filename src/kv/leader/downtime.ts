@@ -61,7 +61,7 @@ export class Downtime {
 
   /** Resolves once the entries that have become due during the downtime are handled. Undefined from then on. */
   get overdue (): Promise<void> | undefined {
-    return this.#overdueAt === undefined ? undefined : (this.#overdue ??= this.#watchOverdue(this.#overdueAt)).handled
+    return this.#overdueAt === undefined ? undefined : (this.#overdue ??= this.#watchOverdue(this.estimate?.now ?? this.#overdueAt)).handled
   }
 
   /** Stores the origin if it has moved. `term`: the term of the stored time. `isLast`: this member stops, so no margin is added. */

@@ -20,7 +20,7 @@ export const lookAgainIn = (ms: number): number => Math.min(Math.max(Math.ceil(m
 export interface TimedGroup {
   readonly namespace: string
   readonly self: MemberId
-  readonly status: () => { role: string, term: number, leader?: MemberId | undefined, configuration: Configuration }
+  readonly status: () => { role: string, term: number, leader?: MemberId | undefined, configuration: Configuration, lastIndex: number }
   /** Time from the commit of the last applied entry until it was applied, in ms. */
   readonly lastApplyLagMs: number
   /** Resolves once the commands are applied here. */
@@ -33,6 +33,13 @@ export interface DueWatcherInit {
   readonly log: Log
 }
 
+/** Resolves with the due time of the first entry of an index, or with Infinity if it is empty. */
+export async function readFirstDue (state: DueWatcherInit['state'], index: DueIndex): Promise<number> {
+  const span = dueSpan(index, readTime(state.rowNow(index.head)?.value), MAX_TIME)
+  const row = (await state.rows({ ...span, limit: 1, keysOnly: true })).rows.at(0)
+  return row === undefined ? Infinity : dueOf(row.key, index)
+}
+
 /** Follows the first entry of an index of due times while this member leads. An empty index needs no timer. */
 export class DueWatcher {
   readonly #repeater: Repeater
@@ -43,11 +50,9 @@ export class DueWatcher {
   constructor (private readonly index: DueIndex, { state, clock, log }: DueWatcherInit, step: (first: number) => Promise<number>) {
     this.#repeater = new Repeater(clock, async stopping => {
       this.#first = Infinity
-      const span = dueSpan(index, readTime(state.rowNow(index.head)?.value), MAX_TIME)
-      const row = (await state.rows({ ...span, limit: 1, keysOnly: true })).rows.at(0)
+      const stored = await readFirstDue(state, index)
       if (stopping.aborted) return Infinity
-      if (row !== undefined) this.#first = Math.min(this.#first, dueOf(row.key, index))
-      return await step(this.#first)
+      return await step(this.#first = Math.min(this.#first, stored))
     }, error => { log('no tick: %s', messageOf(error)) }, TRY_AGAIN_MS)
     this.#repeater.kick()
   }

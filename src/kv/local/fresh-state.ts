@@ -59,7 +59,7 @@ export function followAdmission (open: OpenState, group: GroupHandle): void {
  */
 export async function whenFresh<Open extends OpenState, T> (
   { clock, member, readIndex }: FreshStateInit, current: () => Open | undefined, { consistency, maxAge }: RequiredFreshness,
-  options: RequestOptions, read: (open: Open, age: () => number) => T
+  options: RequestOptions, read: (open: Open, age: () => number) => T | Promise<T>
 ): Promise<T> {
   const endsAt = clock.now() + options.timeoutMs
   for (let { timeoutMs } = options; ; timeoutMs = Math.max(0, endsAt - clock.now())) {

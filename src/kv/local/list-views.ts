@@ -4,6 +4,7 @@ import { CompactedError } from '../../errors.js'
 import { EXPIRY_ROWS } from '../rules/expiry.js'
 import { formatView, parseView, VIEW_IDLE_MS } from '../../requests/protocol/list-view.js'
 import type { ReadingMember } from './fresh-state.js'
+import type { ReadableKv } from './local-kv.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { KeySpan, KvState, RowsView } from '../../machine/types.js'
 import type { Query } from '../../requests/protocol/queries.js'
@@ -22,6 +23,8 @@ export interface OpenView {
   readonly rows: RowsView
   /** Revision of the list. The view may be newer, if the rest of the list has not changed since. */
   readonly revision: number
+  /** The list leaves out the keys that had expired at this time. The view has their expiries. */
+  readonly expiredAt: number | undefined
   /** Keeps the view for the next page, and returns its name. */
   readonly keep: () => string
 }
@@ -40,18 +43,19 @@ export class ListViews {
    *
    * @throws CompactedError if it has changed, or if the history does not tell
    */
-  async viewFor (kv: KvState, query: Query<'rows'>, by: string | undefined): Promise<OpenView> {
+  async viewFor ({ kv, expiredAt }: ReadableKv, query: Query<'rows'>, by: string | undefined): Promise<OpenView> {
     const kept = this.#kept.get(by)?.get(query.view ?? '')?.view
     if (kept?.rows.narrow(query.span) === true) return kept
     const { member: { group, namespace }, node: { newId, self } } = this.init
     const [lost, clusterId] = [parseView(query.view), hex(group?.clusterId ?? new Uint8Array(0))]
     let name: string | undefined
     const rows = await kv.openView({
-      span: query.span, keysOnly: query.keysOnly, companions: query.ttls && EXPIRY_ROWS, onClose: () => { this.#forget(name, by) }
+      span: query.span, keysOnly: query.keysOnly, companions: query.ttls === true || expiredAt !== undefined ? EXPIRY_ROWS : undefined,
+      onClose: () => { this.#forget(name, by) }
     })
     const revision = lost?.revision ?? rows.revision
     const keep = (): string => this.#keep(name ??= formatView({ clusterId, revision, holder: self.toString(), id: newId() }), view, by)
-    const view = { rows, revision, keep }
+    const view = { rows, revision, expiredAt, keep }
     try {
       if (lost === undefined || (lost.clusterId === clusterId && await isUnchanged(kv, query.span, revision, rows.revision))) return view
       throw lostViewError(namespace, revision)

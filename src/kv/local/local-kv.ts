@@ -5,6 +5,7 @@ import { encodeKvCommand, isPlainWrite, quotaBudget } from '../index.js'
 import { hasDatedPush } from '../definitions/dated-pushes.js'
 import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
+import { whenExpiriesStored } from './expiry-wait.js'
 import { followAdmission, loadingError, whenFresh } from './fresh-state.js'
 import { ClockKeeper, noStampError, withStamp } from '../leader/clock-keeper.js'
 import { HistoryKeeper } from '../leader/history-keeper.js'
@@ -16,17 +17,20 @@ import { QueueMonitor } from '../leader/queue-monitor.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
 import { whenGrantApplied } from '../leader/recent-grants.js'
 import { CRON_ROWS } from '../commands/kv-types.js'
+import { isExpiredAt } from '../rules/expiry.js'
 import { PendingWrite } from '../../requests/protocol/pending-write.js'
 import { TicketCounter } from './ticket-counter.js'
 import type { Deadlines } from '../../base/async/signals.js'
 import type { Share } from '../../scheduling/scheduler.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
 import type { OriginNote } from '../leader/downtime.js'
+import type { KvRow } from '../commands/kv-types.js'
 import type { WorkReading } from '../leader/work-reading.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { RequestOptions } from '../../requests/protocol/leader-call.js'
 import type { RequiredFreshness } from '../../requests/protocol/queries.js'
 import type { CronScheduler } from '../../recipes/cron/scheduler.js'
+import type { ReadKeys } from './expiry-wait.js'
 import type { FreshStateInit, OpenState } from './fresh-state.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { Log } from '../../base/log.js'
@@ -53,6 +57,8 @@ export interface ReadableKv {
   /** Returns how old the state may be, in ms. */
   readonly age: () => number
   readonly clock: Pick<ClockKeeper, 'time'>
+  /** The read must leave out the keys that have expired at this time. Undefined if none has. */
+  readonly expiredAt?: number | undefined
 }
 
 /** The services that only the leader provides. */
@@ -134,7 +140,7 @@ export class LocalKv {
   /** See {@link ClockKeeper.stamp}. */
   stamp (write: PendingWrite): Uint8Array {
     // The group closes later than the KV, and would take the command without its time.
-    return this.#open?.time.stamp(write) ?? withStamp(write, () => { throw noStampError(this.init.member.namespace) })
+    return this.#open?.time.stamp(write) ?? withStamp(write, () => { throw noStampError(this.init.member.namespace) }, true)
   }
 
   /** Takes the clocks of another member, and returns this member's. */
@@ -227,27 +233,43 @@ export class LocalKv {
     this.#open = undefined
   }
 
-  /** Resolves with the KV once this member has applied everything that the consistency asks for. */
-  readable (wanted: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
-    this.#readAt = this.init.clock.now()
+  /** Resolves with the KV once this member has applied everything that the consistency asks for. A read of rows names its `keys`. */
+  readable (wanted: RequiredFreshness, options: RequestOptions, keys?: ReadKeys): Promise<ReadableKv> {
+    const { clock, deadlines, member: { namespace } } = this.init
+    const endsAt = (this.#readAt = clock.now()) + options.timeoutMs
     this.init.onRead?.()
-    const fresh = whenFresh(this.init, () => this.#open, wanted, options, readableOf)
-    return this.#open?.time.mayBeOverdue === false || wanted.consistency === 'stale' ? fresh : this.#afterOverdue(fresh, wanted, options)
+    const read = (open: OpenKv, age: () => number): ReadableKv | Promise<ReadableKv> => {
+      if (keys === undefined || !open.time.mayReadExpired) return readableOf(open, age)
+      const checkOpen = (): void => { if (open !== this.#open) throw this.#loading() }
+      const wait = { namespace, keys, wanted, deadlines, signal: options.signal, timeLeft: () => endsAt - clock.now(), checkOpen }
+      return whenExpiriesStored(open, wait).then(expiredAt => ({ ...readableOf(open, age), expiredAt }))
+    }
+    if (this.#open?.time.mayBeOverdue !== false && wanted.consistency !== 'stale') return this.#afterOverdue(wanted, options, read)
+    return whenFresh(this.init, () => this.#open, wanted, options, read)
   }
 
-  async #afterOverdue (fresh: Promise<ReadableKv>, wanted: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
+  async #afterOverdue (
+    wanted: RequiredFreshness, options: RequestOptions, read: (open: OpenKv, age: () => number) => ReadableKv | Promise<ReadableKv>
+  ): Promise<ReadableKv> {
     const { clock, deadlines } = this.init
     const endsAt = clock.now() + options.timeoutMs
-    const readable = await fresh
-    const overdue = this.#open?.time.overdue
-    if (overdue === undefined) return readable
-    await bounded(overdue, { deadlines, ms: (endsAt - clock.now()) / 2, signal: options.signal })
-    return await whenFresh(this.init, () => this.#open, wanted, { ...options, timeoutMs: Math.max(0, endsAt - clock.now()) }, readableOf)
+    return await whenFresh(this.init, () => this.#open, wanted, options, async (open, age) => {
+      const { overdue } = open.time
+      if (overdue === undefined) return await read(open, age)
+      await bounded(overdue, { deadlines, ms: (endsAt - clock.now()) / 2, signal: options.signal })
+      return await whenFresh(this.init, () => this.#open, wanted, { ...options, timeoutMs: Math.max(0, endsAt - clock.now()) }, read)
+    })
   }
 
   #leaderServices (open: OpenKv): LeaderServices { return open.leader ??= makeLeaderServices(open, this.init) }
 
   #loading (): Error { return loadingError(this.init.member.namespace) }
+}
+
+/** Returns a row as a program sees it, which is not at all once it has expired. */
+export function presentRow ({ kv, expiredAt }: Pick<ReadableKv, 'expiredAt' | 'kv'>, key: Uint8Array): KvRow | undefined {
+  const row = kv.rowNow(key)
+  return row === undefined || expiredAt === undefined || !isExpiredAt({ row: name => kv.rowNow(name) }, row, expiredAt) ? row : undefined
 }
 
 function readableOf ({ state, feed, tickets, time }: OpenKv, age: () => number): ReadableKv {

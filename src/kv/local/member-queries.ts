@@ -16,13 +16,14 @@ import { queryCodecs } from '../../requests/protocol/query-codec.js'
 import { CutOffError } from '../../base/request-errors.js'
 import { holderName } from '../../access/lease-rights.js'
 import { quotaStatus } from '../../requests/protocol/quota-results.js'
-import { dueTimeOf, ttlAt } from '../rules/expiry.js'
+import { dueTimeOf, isExpiredAt, ttlAt } from '../rules/expiry.js'
 import { MAX_QUEUE_ITEMS, queueKeys } from '../rules/queue-rows.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
 import { semaphorePrefix } from '../../recipes/shared/names.js'
 import { ChangeWaits } from './change-waits.js'
 import { LeaderWaits } from './leader-waits.js'
 import { ListViews, lostViewError } from './list-views.js'
+import { presentRow } from './local-kv.js'
 import { WaitSets } from './wait-sets.js'
 import { misclaimed } from '../../base/lease-claim.js'
 import type { WaitCaller } from './wait-sets.js'
@@ -40,7 +41,7 @@ import type { PollLimit } from '../../mesh/peers/poll-limit.js'
 import type { CallLeader, LeaderCall, RequestOptions } from '../../requests/protocol/leader-call.js'
 import type { Answer, LeaseTtl, Query, QueryType, RowWithTtl, WaitType } from '../../requests/protocol/queries.js'
 import type { KvRow } from '../commands/kv-types.js'
-import type { KvState, RowsView } from '../../machine/types.js'
+import type { RowsView } from '../../machine/types.js'
 
 /** The peer that sent a query. There is none if the query comes from this node's own program. */
 export interface QuerySender {
@@ -95,23 +96,23 @@ const LINEARIZABLE = { consistency: 'linearizable', maxAge: 0 } as const
 export class MemberQueries {
   readonly #serving: { readonly [K in QueryType]: Serve<K> } = {
     row: async (query, options, sender) => {
-      const readable = await this.init.kv.readable(query, options)
+      const readable = await this.init.kv.readable(query, options, [query.key])
       const { kv } = readable
       const age = readable.age()
       if (this.init.share.isOver) await this.#turn()
       sender?.check()
       // Read before the row, in the same turn: the row then includes everything up to this revision.
       const { revision } = kv
-      return { row: kv.rowNow(query.key), revision, age }
+      return { row: presentRow(readable, query.key), revision, age }
     },
     rowsOf: async (query, options, sender) => {
-      const readable = await this.init.kv.readable(query, options)
+      const readable = await this.init.kv.readable(query, options, query.keys)
       const age = readable.age()
       sender?.check()
       const { group } = this.init.member
       const read = (): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> => {
         this.#checkStillOpen(group)
-        return this.#rowsOf(query.keys, readable.kv)
+        return this.#rowsOf(query.keys, readable)
       }
       const { rows, revision } = await (query.keys.length <= FEW_ITEMS ? read() : this.#pausingReads.run(read))
       this.#checkStillOpen(group)
@@ -297,17 +298,18 @@ export class MemberQueries {
       return { rows: [], more: false, revision: 0, index: 0, age: 0 }
     }
     const isBehind = listed !== undefined && (this.init.kv.state?.revision ?? 0) < listed.revision
-    const readable = await this.init.kv.readable(isBehind ? LINEARIZABLE : listed === undefined ? query : STALE, options)
+    const readable = await this.init.kv.readable(isBehind ? LINEARIZABLE : listed === undefined ? query : STALE, options, query.span)
     const { kv } = readable
     const age = readable.age()
     sender?.check()
     const { group } = this.init.member
     const { span, keysOnly, reverse } = query
     const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
-    const readPage = async (view?: RowsView): Promise<Answer<'rows'>> => {
+    const readPage = async (view?: RowsView, expiredAt?: number): Promise<Answer<'rows'>> => {
       // Read before the page, in the same turn: the page then includes everything up to this index.
       const { appliedIndex: index } = kv
-      const wanted = { ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES }
+      const skips = view === undefined || expiredAt === undefined ? undefined : (row: KvRow) => isExpiredAt(view, row, expiredAt)
+      const wanted = { ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES, ...skips && { skips } }
       const page = await (view?.page(wanted) ?? kv.rows(wanted))
       this.#checkStillOpen(group)
       if (query.ttls !== true) return { ...page, index, age }
@@ -315,36 +317,40 @@ export class MemberQueries {
       this.#checkStillOpen(group)
       return { ...page, rows, ttls: true, index, age }
     }
+    const isList = listed !== undefined || query.view === NEW_VIEW
+    // A tick may delete an expiry while the page is read, and its key would then look permanent.
+    const needsView = isList || readable.expiredAt !== undefined
     const read = async (): Promise<Answer<'rows'>> => {
       if (this.init.share.isOver) await this.#turn()
       this.#checkStillOpen(group)
-      if (listed === undefined && query.view !== NEW_VIEW) return await readPage()
-      const { rows: view, revision, keep } = await this.#views.viewFor(kv, query, sender?.by)
+      if (!needsView) return await readPage()
+      const { rows: view, revision, expiredAt, keep } = await this.#views.viewFor(readable, query, sender?.by)
       let isKept = false
       try {
-        const page = await readPage(view)
+        const page = await readPage(view, expiredAt)
         // It was closed meanwhile, so the page may show newer rows.
-        if (!view.isOpen) throw lostViewError(this.init.member.namespace, revision)
-        isKept = page.more
+        if (!view.isOpen) throw isList ? lostViewError(this.init.member.namespace, revision) : this.#lostPageError()
+        isKept = isList && page.more
         return isKept || listed !== undefined ? { ...page, revision, view: keep() } : page
       } finally {
         if (!isKept) view.close()
       }
     }
-    return await this.#scanned(sender, limit <= SHORT_PAGE ? read : async () => await this.#longPages.run(read))
+    const reads = limit > SHORT_PAGE ? this.#longPages : needsView && !isList ? this.#pausingReads : undefined
+    return await this.#scanned(sender, reads === undefined ? read : async () => await reads.run(read))
   }
 
   /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
-  async #rowsOf (keys: readonly Uint8Array[], kv: KvState): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
+  async #rowsOf (keys: readonly Uint8Array[], readable: ReadableKv): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
     const { share } = this.init
     if (share.isOver) await this.#turn()
     // Read before the rows: they then include everything up to this revision.
-    const { revision } = kv
+    const { revision } = readable.kv
     const rows: Array<KvRow | undefined> = []
     let bytes = 0
     for (const key of keys) {
       if (mayPauseAt(rows.length) && share.isOver) await this.#turn()
-      const row = kv.rowNow(key)
+      const row = presentRow(readable, key)
       bytes += row?.value.byteLength ?? 0
       if (rows.length > 0 && bytes > PAGE_BYTES) break
       rows.push(row)
@@ -570,6 +576,10 @@ export class MemberQueries {
   #isOpen (group: ReadingMember['group']): boolean { return group !== undefined && this.init.member.group === group }
 
   #closedError (): Error { return new UnavailableError(`${this.init.member.namespace} was closed on this node during a read: try again`) }
+
+  #lostPageError (): Error {
+    return new UnavailableError(`This member of ${this.init.member.namespace} has lost the state that it read a page from: try again`)
+  }
 
   /** Refuses an empty page on a member without a leader: it may never see a change, while other members do. */
   #waited (page: Answer<'changes'>, { position }: Query<'changes'>): Answer<'changes'> {

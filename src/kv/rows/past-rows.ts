@@ -59,7 +59,7 @@ export class PastRows implements RowsView, Layer {
     if (!this.#covers(name) || this.#saved.has(name)) return
     // Copied, because a view of a log entry or of a page of the store would keep all of that in memory.
     const key = copyOf(changed)
-    const row = this.rows.row(name, key, this.options.keysOnly === true && this.options.companions === undefined)
+    const row = this.rows.row(name, key, this.options.keysOnly === true && !this.#isCompanion(name))
     const cell: Cell = { table: 'row', key, row: row && { ...row, key, value: copyOf(row.value) } }
     this.#saved.set(name, cell)
     this.#names.add(name)
@@ -89,6 +89,8 @@ export class PastRows implements RowsView, Layer {
     this.rows.onResize(this, this.#bytes = 0)
     this.options.onClose?.()
   }
+
+  #isCompanion (name: string): boolean { return this.#prefixes.length > 1 && name.startsWith(this.#prefixes[1]) }
 
   #covers (name: string): boolean {
     const { first, end } = this.#span

@@ -1,4 +1,5 @@
 import { andThen } from '../../scheduling/steps.js'
+import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { concat, hasPrefix, prefixEnd } from '../../base/bytes.js'
 import { readU64, u64 } from '../../base/codec.js'
 import { MAX_TIME } from '../commands/kv-types.js'
@@ -29,7 +30,7 @@ import type { CommandContext, Stamp, View } from '../commands/kv-types.js'
  *
  * The rows, under `\0clock/`:
  *
- *   now                        the time and term of the last stamped command that changed something
+ *   now                        the time and term of the last stamped command that changed something, or met an expired key
  *   head                       no entry of the index is due before this time
  *   due/<time><kind><subject>  an entry of the index. The time has 8 bytes and the kind has one
  *   date-head, date/…          the same for the index of dates
@@ -124,14 +125,18 @@ export function schedule (view: View, entry: DueEntry, context: CommandContext):
 /** Removes an entry from its index, if it is there. */
 export function unschedule (view: View, entry: DueEntry): void { deleteKey(view, dueKey(entry)) }
 
-/** Runs a command with the time of its stamp, which never goes back behind the stored time. Stores it if the command changes something. */
+/**
+ * Runs a command with the time of its stamp, which never goes back behind the stored time. Stores that time if the command changes
+ * something. It also does if the command meets an expired key, even in a refusal, so that no later call finds that key.
+ */
 export function runStamped<T> (view: View, stamp: Stamp, context: CommandContext, run: (context: CommandContext) => Work<T>): Work<T> {
   const stored = decodeClock(view.row(NOW_KEY)?.value)
   const now = Math.max(stored.now, stamp.now)
   const before = view.writes
-  return andThen(run({ ...context, stamp: { ...stamp, now } }), result => {
+  const expired = { count: 0 }
+  return andThen(run({ ...context, stamp: { ...stamp, now }, ...hasSet(context, NEEDED_SETS.exactExpiry) && { expired } }), result => {
     // Also for a new term alone: the other members must learn that this leader's clock may be behind their own estimates.
-    if (view.writes > before && (now !== stored.now || stamp.term !== stored.term)) {
+    if ((view.writes > before || expired.count > 0) && (now !== stored.now || stamp.term !== stored.term)) {
       putKey(view, { key: NOW_KEY, value: concat(u64(now), u64(stamp.term)) }, context)
     }
     return result

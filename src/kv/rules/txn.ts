@@ -1,10 +1,10 @@
 import { isSteps, mayPauseAt } from '../../scheduling/steps.js'
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { equalBytes } from '../../base/bytes.js'
-import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
+import { MAX_RANGE_DELETE, MAX_SKIPPED_KEYS, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
 import { takeAppendedKey } from './appended-keys.js'
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
-import { runPut, setDueTime } from './expiry.js'
+import { dropIfExpired, meetsExpired, runPut, setDueTime } from './expiry.js'
 import { harmsTicket, isHeldTicket } from './held-tickets.js'
 import { counterOf } from './increment.js'
 import { QueueOperations } from './queue.js'
@@ -16,6 +16,8 @@ import type {
 
 /** A transaction with more operations than these is too costly to run twice. */
 const FEW_OPS = 100
+/** Fewest rows to read again from a range that has expired keys. Each read makes the command start again. */
+const LEAST_REREAD = 1_000
 
 /**
  * Runs operations in order. Each sees the changes of those before it. If one is refused, all are: the caller then undoes the changes (see
@@ -44,6 +46,7 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
   let succeeded = true
   for (let i = 0; succeeded && i < txn.compare.length; i++) {
     if (mayPauseAt(i)) yield
+    dropIfExpired(view, txn.compare[i].key, context)
     const holds = matches(view, txn.compare[i])
     if (typeof holds === 'string') return { ok: false, reason: holds }
     succeeded = holds
@@ -55,6 +58,7 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
   for (const op of ops) {
     if (mayPauseAt(results.length)) yield
     if (harmsTicket(view, op, context, ops)) return { ok: false, reason: 'held' }
+    if (op.type === 'get' || op.type === 'delete' || op.type === 'increment' || op.type === 'replace') dropIfExpired(view, op.key, context)
     run.position = results.length
     const running = ruleOf(op).run(run, op)
     const result = isSteps(running) ? yield * running : running
@@ -94,6 +98,22 @@ function rowsOf (view: View, op: RangeOp, limit: number, context: CommandContext
   return goesOn ? [...before, ...read(AFTER_CLOCK_ROWS, to, limit - before.length)] : before
 }
 
+/** Like {@link rowsOf}, without the keys that have expired. */
+function * presentRowsOf (view: View, op: RangeOp, limit: number, context: CommandContext): Steps<KvRow[] | RefusalReason> {
+  const { expired } = context
+  if (expired === undefined) return rowsOf(view, op, limit, context)
+  const present: KvRow[] = []
+  for (let wanted = limit, seen = 0; ; wanted = Math.min(Math.max(4 * wanted, LEAST_REREAD), limit + MAX_SKIPPED_KEYS)) {
+    const rows = rowsOf(view, op, wanted, context)
+    for (; seen < rows.length && present.length < limit; seen++) {
+      if (mayPauseAt(seen)) yield
+      if (!meetsExpired(view, rows[seen], context)) present.push(rows[seen])
+      else if (expired.count > MAX_SKIPPED_KEYS) return 'too-many-keys'
+    }
+    if (present.length === limit || rows.length < wanted) return present
+  }
+}
+
 function matches (view: View, compare: Compare): boolean | RefusalReason {
   const row = view.row(compare.key)
   if (compare.target === 'value') return row !== undefined && equalBytes(row.value, compare.operand)
@@ -128,8 +148,8 @@ export class TxnRun {
 
   finish (): void { this.#queues?.finish() }
 
-  count (op: OpOf<'count'>): OutcomeOf<'count'> {
-    const rows = this.#range(op)
+  * count (op: OpOf<'count'>): Steps<OutcomeOf<'count'>> {
+    const rows = yield * this.#range(op)
     return typeof rows === 'string' ? rows : { type: 'count', count: rows.length }
   }
 
@@ -158,7 +178,7 @@ export class TxnRun {
   }
 
   * deleteRange (op: OpOf<'delete-range'>): Steps<OutcomeOf<'delete'>> {
-    const rows = this.#range(op)
+    const rows = yield * this.#range(op)
     if (typeof rows === 'string') return rows
     for (const [i, row] of rows.entries()) {
       if (mayPauseAt(i)) yield
@@ -170,7 +190,7 @@ export class TxnRun {
 
   /** Reads the values one by one, because those of a whole range may not fit into memory. */
   * scan (op: OpOf<'scan'>): Steps<OutcomeOf<'scan'>> {
-    const found = this.#range(op, 1)
+    const found = yield * this.#range(op, 1)
     if (typeof found === 'string') return found
     const rows: KvRow[] = []
     for (const listed of found.slice(0, op.limit)) {
@@ -192,11 +212,12 @@ export class TxnRun {
    * Returns the first `limit` rows of a range, and `ahead` further ones. They may lack their values. The limits apply to all ranges of a
    * command together.
    */
-  #range (op: RangeOp, ahead = 0): KvRow[] | RefusalReason {
+  * #range (op: RangeOp, ahead = 0): Steps<KvRow[] | RefusalReason> {
     const { limit = Infinity } = op
     if (++this.#ranges > MAX_TXN_RANGES) return 'too-many-ranges'
     const left = MAX_RANGE_DELETE - this.#rangeKeys
-    const rows = rowsOf(this.view, op, Math.min(limit + ahead, left + 1), this.context)
+    const rows = yield * presentRowsOf(this.view, op, Math.min(limit + ahead, left + 1), this.context)
+    if (typeof rows === 'string') return rows
     this.#rangeKeys += Math.min(rows.length, limit)
     return this.#rangeKeys > MAX_RANGE_DELETE ? 'too-many-keys' : rows
   }

@@ -80,7 +80,7 @@ class Group {
         lastApplyLagMs: this.applyMs,
         status: () => ({
           role: this.#leader === peer ? 'leader' : 'follower', term: this.#term, leader: this.#leader && idOf(this.#leader),
-          configuration: { ...makeConfiguration(PEERS.map(idOf)), commandSet: COMMAND_SET }
+          configuration: { ...makeConfiguration(PEERS.map(idOf)), commandSet: COMMAND_SET }, lastIndex: this.index
         }),
         propose: async ([command]) => await this.#apply(command)
       },

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { checkKvCommand, MAX_EXPIRING_BATCH } from '../../../src/api/kv-limits.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand } from '../../../src/kv/index.js'
 import { withStamp } from '../../../src/kv/leader/clock-keeper.js'
-import { CLOCK_ROWS, clockRow, DUE_ROWS, HEAD_KEY, NOW_KEY } from '../../../src/kv/rules/clock.js'
+import { MAX_SKIPPED_KEYS } from '../../../src/kv/commands/kv-types.js'
+import { CLOCK_ROWS, clockRow, decodeClock, DUE_ROWS, HEAD_KEY, NOW_KEY } from '../../../src/kv/rules/clock.js'
 import { runEncoded } from '../../../src/kv/definitions/kv-command.js'
 import { MAX_TICK_ENTRIES } from '../../../src/kv/rules/tick.js'
 import { concat, prefixEnd } from '../../../src/base/bytes.js'
@@ -20,7 +21,7 @@ const add = (key: string, by = 1, ttl?: number): TxnOp => ({ type: 'increment', 
 
 class TimedKv extends MemoryKv {
   /** Applies a command as a leader would propose it at this time. */
-  at (now: number, command: KvCommand): Applied { return this.apply(withStamp(PendingWrite.of(encodeKvCommand(command)), () => ({ now, wall: 0, term: 1 }))) }
+  at (now: number, command: KvCommand): Applied { return this.apply(withStamp(PendingWrite.of(encodeKvCommand(command)), () => ({ now, wall: 0, term: 1 }), true)) }
   tick (now: number): Applied { return this.at(now, { type: 'tick' }) }
   text (key: string): string | undefined { return this.row(bytes(key))?.value.reduce((text, code) => text + String.fromCharCode(code), '') }
   get keys (): string[] { return this.rows({ from: Uint8Array.of(1) }).map(({ key }) => Buffer.from(key).toString()) }
@@ -85,6 +86,7 @@ describe('a key with a ttl', () => {
     for (let step = 0, now = 0; step < 1_000; step++, now += pick(4)) {
       const ops = Array.from({ length: 1 + pick(3) }, (): TxnOp => {
         const [key, ttl, kind] = [`k${pick(6)}`, 1 + pick(30), pick(5)]
+        if ((model.get(key) ?? Infinity) < now) model.delete(key)
         if (kind === 0) model.delete(key)
         else if (kind === 1) model.set(key, Infinity)
         else if (kind === 2) model.set(key, now + ttl)
@@ -99,6 +101,64 @@ describe('a key with a ttl', () => {
       expect(kv.keys).toEqual([...model.keys()].sort())
       expect(kv.entries).toBeLessThanOrEqual(6)
     }
+  })
+})
+
+describe('a key whose time is over, before a tick deletes it', () => {
+  const key = bytes('k')
+  const storedTime = (kv: TimedKv): number => decodeClock(kv.row(NOW_KEY)?.value).now
+  const withKey = (): TimedKv => {
+    const kv = new TimedKv()
+    kv.at(1_000, expiring('k', 100, '7'))
+    return kv
+  }
+
+  it.each<[TxnOp, object, object]>([
+    [{ type: 'get', key }, { row: { value: bytes('7') } }, { row: undefined }],
+    [kvDelete('k'), { deleted: 1 }, { deleted: 0 }],
+    [add('k'), { value: 8 }, { value: 1 }],
+    [{ type: 'count', from: key }, { count: 1 }, { count: 0 }],
+    [{ type: 'scan', from: key, limit: 1 }, { rows: [{ key }] }, { rows: [], more: false }],
+    [{ type: 'delete-range', from: key }, { deleted: 1 }, { deleted: 0 }]
+  ])('is absent for operation %#, which stores the time', (op, before, after) => {
+    expect(withKey().at(1_100, txn(op)).result).toMatchObject({ results: [before] })
+    const kv = withKey()
+    expect(kv.at(1_101, txn(op)).result).toMatchObject({ results: [after] })
+    expect(storedTime(kv)).toBe(1_101)
+  })
+
+  it.each([kvPut('k', 'w'), txn({ type: 'replace', key, value: bytes('w') }), txn(add('k'))])('becomes a new key by a $type', command => {
+    const kv = withKey()
+    const { version } = kv.row(key) as { version: number }
+    const { changes, revision } = kv.at(1_101, command)
+    const row = { createRevision: revision, version: version + 1 }
+    expect(changes.filter(event => (event.type === 'put' ? event.row.key : event.key)[0] !== 0)).toMatchObject([{ type: 'put', row }])
+    kv.tick(2_000)
+    expect([kv.keys, kv.entries]).toEqual([['k'], 0])
+  })
+
+  it('stays absent after a refusal, for a leader whose clock is behind', () => {
+    const kv = withKey()
+    expect(kv.at(1_101, txn({ type: 'increment', key, by: -1, min: 0 })).result).toEqual({ ok: false, reason: 'out-of-bounds' })
+    const compare = [{ target: 'version', key, relation: '=', operand: 0 } as const]
+    expect(kv.at(1_050, { type: 'txn', compare, then: [], else: [] }).result).toMatchObject({ succeeded: true })
+  })
+
+  it('exists for entries from before command set 16', () => {
+    const kv = withKey()
+    const stamped = encodeKvCommand({ type: 'stamped', stamp: { now: 1_101, wall: 0, term: 1 }, command: encodeKvCommand(txn(add('k'))) })
+    runEncoded(kv.view, stamped, { revision: 9, time: 0, commandSet: 15 })
+    expect(kv.text('k')).toBe('8')
+  })
+
+  it('counts for no limit of a range but that of the work', () => {
+    const kv = new TimedKv()
+    kv.at(0, { type: 'batch', ops: Array.from({ length: 10_001 }, (_, i) => expiring(`a${i}`, 5)) })
+    kv.at(0, txn(kvPut('b', 'v'), kvPut('c', 'v')))
+    const [from, scan] = [bytes('a'), { type: 'scan', from: bytes('a'), limit: 1 } as const]
+    expect(kv.at(10, txn(scan, { type: 'count', from })).result)
+      .toMatchObject({ results: [{ rows: [{ key: bytes('b') }], more: true }, { count: 2 }] })
+    expect(kv.at(10, txn(...new Array<TxnOp>(MAX_SKIPPED_KEYS / 10_000).fill(scan))).result).toEqual({ ok: false, reason: 'too-many-keys' })
   })
 })
 

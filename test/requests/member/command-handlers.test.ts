@@ -293,12 +293,12 @@ describe('handleRequest', () => {
     expect(await handleRequest(host, request({ get: { key: utf8('k'), consistency: Consistency.STALE } }), asker)).toEqual({
       got: { found: true, value: utf8('value'), facts, freshness: { revision: 12, ageMs: 3 } }
     })
-    expect(readable).toHaveBeenLastCalledWith(expect.objectContaining({ consistency: 'stale' }), expect.anything())
+    expect(readable).toHaveBeenLastCalledWith(expect.objectContaining({ consistency: 'stale' }), expect.anything(), expect.anything())
     state.rowNow.mockReturnValueOnce({ ...facts, key: utf8('k'), value: new Uint8Array(0) })
     expect(await handleRequest(host, request({ get: { key: utf8('k'), consistency: Consistency.LINEARIZABLE } }), asker)).toMatchObject({ got: { found: true, value: new Uint8Array(0) } })
     state.rowNow.mockReturnValueOnce(undefined)
     expect(await handleRequest(host, request({ get: { key: utf8('k'), consistency: 'FROM_A_LATER_VERSION' as Consistency } }), asker)).toMatchObject({ got: { found: false } })
-    expect(readable).toHaveBeenLastCalledWith(expect.objectContaining({ consistency: 'linearizable' }), expect.anything())
+    expect(readable).toHaveBeenLastCalledWith(expect.objectContaining({ consistency: 'linearizable' }), expect.anything(), expect.anything())
     await expect(handleRequest(host, request({ get: { key: new Uint8Array(5_000), consistency: Consistency.STALE } }), asker)).rejects.toThrow(TooLargeError)
   })
 
@@ -310,7 +310,7 @@ describe('handleRequest', () => {
     }
     expect(await ask(10)).toEqual({ rows: [{ key: utf8('a'), value: utf8(''), facts }], more: false, freshness: { revision: 12, ageMs: 3, index: 14 } })
     expect(state.rows).toHaveBeenLastCalledWith({ from: utf8('a'), to: utf8('b'), limit: 10, keysOnly: true, reverse: true, maxBytes: 1 << 20 })
-    expect(readable).toHaveBeenLastCalledWith(expect.objectContaining({ consistency: 'bounded', maxAge: 50 }), expect.anything())
+    expect(readable).toHaveBeenLastCalledWith(expect.objectContaining({ consistency: 'bounded', maxAge: 50 }), expect.anything(), expect.anything())
     await ask(0)
     expect(state.rows).toHaveBeenLastCalledWith(expect.objectContaining({ limit: PAGE }))
     await ask(2 ** 32 - 1)
