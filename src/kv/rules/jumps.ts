@@ -1,3 +1,6 @@
+import { concat } from '../../base/bytes.js'
+import { Reader, u64, Writer } from '../../base/codec.js'
+
 /** A restore, a recovery or a merge. Programs may hold numbers from another group, which mean nothing in this one. */
 export interface Jump {
   /** Revision of the command that has made the jump. */
@@ -6,4 +9,18 @@ export interface Jump {
   readonly to: number
   /** No version of the other group has reached this number. */
   readonly floor: number
+}
+
+/** The key of the record of the jumps in the table `answer`, oldest first. Only a group with command set 16 has it. */
+export const JUMPS_KEY = concat(u64(0), Uint8Array.of(0x6a))
+
+const JUMP_BYTES = 24
+
+export function decodeJumps (value: Uint8Array = new Uint8Array(0)): Jump[] {
+  const input = new Reader(value)
+  return Array.from({ length: value.length / JUMP_BYTES }, () => ({ from: input.u64(), to: input.u64(), floor: input.u64() }))
+}
+
+export function encodeJumps (jumps: readonly Jump[]): Uint8Array {
+  return jumps.reduce((out, { from, to, floor }) => out.u64(from).u64(to).u64(floor), new Writer()).finish()
 }

@@ -34,8 +34,8 @@ export class KnownJumps {
 
   async #ask (consistency: 'stale' | 'linearizable', span: KeySpan, options: AskOptions): Promise<JumpList> {
     const before = this.clusterId()
-    const query = { type: 'rows', span, limit: 1, keysOnly: true, reverse: false, consistency, maxAge: 0 } as const
-    const { revision, jumps } = { ...await this.handle.ask(query, options), jumps: [] }
+    const query = { type: 'rows', span, limit: 1, keysOnly: true, reverse: false, consistency, maxAge: 0, jumps: true } as const
+    const { revision, jumps = [] } = await this.handle.ask(query, options)
     const clusterId = this.clusterId()
     if ((before ?? clusterId) === clusterId && this.#reaching(revision) === undefined) this.#known = { clusterId, revision, jumps }
     return { revision, jumps }

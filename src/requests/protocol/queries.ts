@@ -1,5 +1,6 @@
 import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { Consistency, QuotaStatus } from '../../api/api.js'
+import type { Jump } from '../../kv/rules/jumps.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { KvChange, KvRow } from '../../kv/commands/kv-types.js'
 import type { ItemsOutcome, ItemsWanted, QueueWaits, TicketCount } from '../../recipes/shared/context.js'
@@ -82,9 +83,14 @@ export interface Queries {
       readonly view?: string | undefined
       /** Asks for no rows. True renews the view, and false closes it. */
       readonly keepsView?: boolean | undefined
+      /** Also asks for the jumps of the group. */
+      readonly jumps?: boolean | undefined
     }
     /** `view` names the view of a list with several pages. */
-    answer: PageFreshness & { readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true, readonly view?: string }
+    answer: PageFreshness & {
+      readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true, readonly view?: string
+      readonly jumps?: readonly Jump[] | undefined
+    }
   }
   /**
    * Changes in a span of keys, from a position on. Waits up to `waitMs` if there are none. The first change may be the rest of a revision.

@@ -2,6 +2,7 @@ import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkChanges, checkRows } from './answers.js'
 import { decodeConsistency, encodeConsistency, requireField } from './requests.js'
 import { claimsField } from '../../base/lease-claim.js'
+import { decodeJumps, encodeJumps } from '../../kv/rules/jumps.js'
 import type { Answer, Freshness, Query, QueryType, RequiredFreshness, RowWithTtl, WaitType } from './queries.js'
 import type { KvChange, KvEvent, KvRow } from '../../kv/commands/kv-types.js'
 import type { KeySpan } from '../../machine/types.js'
@@ -79,23 +80,26 @@ const machine: QueryCodec<'machine'> = {
 }
 
 const rows: QueryCodec<'rows'> = {
-  encodeRequest: ({ span, limit, keysOnly, reverse, ttls, view, keepsView, ...wanted }) => ({
-    scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...ttlsField(ttls), view, keepsView, ...encodeRequiredFreshness(wanted) }
+  encodeRequest: ({ span, limit, keysOnly, reverse, ttls, view, keepsView, jumps, ...wanted }) => ({
+    scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...ttlsField(ttls), view, keepsView, jumps, ...encodeRequiredFreshness(wanted) }
   }),
   decodeRequest: ({ scan }) => {
     if (scan === undefined) return undefined
-    const { limit, keysOnly, reverse, view, keepsView } = scan
-    const page = { span: decodeSpan(scan), limit, keysOnly, reverse, ...ttlsField(scan.ttls), view, keepsView }
+    const { limit, keysOnly, reverse, view, keepsView, jumps } = scan
+    const page = { span: decodeSpan(scan), limit, keysOnly, reverse, ...ttlsField(scan.ttls), view, keepsView, jumps }
     return { type: 'rows', ...page, ...decodeRequiredFreshness(scan) }
   },
-  encodeResponse: ({ rows, more, revision, age, index, view }) => ({
-    rowList: { rows: rows.map(writeRow), more, view, freshness: { ...encodeFreshness({ revision, age }), index } }
+  encodeResponse: ({ rows, more, revision, age, index, view, jumps }) => ({
+    rowList: {
+      rows: rows.map(writeRow), more, view, freshness: { ...encodeFreshness({ revision, age }), index },
+      jumps: jumps && encodeJumps(jumps) as Bytes
+    }
   }),
   decodeResponse: (response, peer, query) => {
-    const { rows, more, freshness, view } = requireField(response.rowList, 'rows', peer)
+    const { rows, more, freshness, view, jumps } = requireField(response.rowList, 'rows', peer)
     const read = rows.map(readRow)
     checkRows(read, more, query)
-    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more, view }
+    return { ...decodeFreshness(freshness), index: freshness?.index ?? 0, rows: read, more, view, jumps: jumps && decodeJumps(jumps) }
   }
 }
 

@@ -2645,6 +2645,7 @@ export interface Scan {
   ttls?: boolean
   view?: string
   keepsView?: boolean
+  jumps?: boolean
 }
 
 export namespace Scan {
@@ -2687,6 +2688,10 @@ export namespace Scan {
 
     if (obj.keepsView != null) {
       w.varint(80, obj.keepsView ? 1 : 0)
+    }
+
+    if (obj.jumps != null) {
+      w.varint(88, obj.jumps ? 1 : 0)
     }
   }
 
@@ -2741,6 +2746,10 @@ export namespace Scan {
           obj.keepsView = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
+        case 11: {
+          obj.jumps = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
       }
     }
 
@@ -2761,6 +2770,7 @@ export interface RowList {
   more: boolean
   freshness?: Freshness
   view?: string
+  jumps?: Uint8Array
 }
 
 export namespace RowList {
@@ -2781,6 +2791,10 @@ export namespace RowList {
 
     if (obj.view != null) {
       w.string(42, obj.view)
+    }
+
+    if (obj.jumps != null) {
+      w.bytes(50, obj.jumps)
     }
   }
 
@@ -2810,6 +2824,10 @@ export namespace RowList {
         }
         case 5: {
           obj.view = reader.string()
+          break
+        }
+        case 6: {
+          obj.jumps = reader.bytes()
           break
         }
       }
