@@ -33,7 +33,8 @@ import { RunningFingerprint } from './rows/running-fingerprint.js'
 import { hashKey } from './rows/hashes.js'
 import { decodeFingerprint, decodeMeta } from './rows/kv-rows.js'
 import { ABSORBED_KEY, decodeAbsorbed } from './rules/absorbed-revision.js'
-import { decodeFloors, FLOORS_KEY, floorsAtUpgrade } from './rules/key-floors.js'
+import { decodeJumps } from './commands/jumps.js'
+import { decodeFloors, FLOORS_KEY, floorsAtUpgrade, JUMPS_KEY } from './rules/key-floors.js'
 import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
 import { quotaBudget } from './quota-budget.js'
@@ -75,6 +76,7 @@ import type { Entry, SnapshotMeta } from '../raft/types.js'
 
 const EMPTY = new Uint8Array(0)
 const ABSORBED_NAME = cellName('answer', ABSORBED_KEY)
+const JUMPS_NAME = cellName('answer', JUMPS_KEY)
 const QUOTA_NAME = cellName('answer', QUOTA_KEY)
 /** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
 const REFERRED_ENTRY_BYTES = 1024
@@ -203,6 +205,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   get history (): KvState['history'] { return this.#history }
 
   get absorbedRevision (): number { return this.#absorbedRevision }
+  get jumps (): KvState['jumps'] { return decodeJumps(this.cell(JUMPS_NAME, 'answer', JUMPS_KEY)?.value) }
 
   get quota (): QuotaRecord | undefined { return this.#quota === undefined ? undefined : decodeQuota(this.#quota) }
 

@@ -1,3 +1,4 @@
+import type { Jump } from '../kv/commands/jumps.js'
 import type { Share } from '../scheduling/scheduler.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 import type { KvChange, KvRow, QuotaRecord } from '../kv/commands/kv-types.js'
@@ -212,6 +213,8 @@ export interface KvState {
   readonly commandSet: number
   /** The highest revision of the groups that this one has absorbed in merges, or 0. */
   readonly absorbedRevision: number
+  /** The restores, recoveries and merges of this group, oldest first. Each use reads the store. */
+  readonly jumps: readonly Jump[]
   /** The quota and its usage. Undefined if there is none. */
   readonly quota: QuotaRecord | undefined
   /** Whether the leader must propose `quota-count`. */

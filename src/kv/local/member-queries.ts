@@ -312,6 +312,7 @@ export class MemberQueries {
       const wanted = { ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES, ...skips && { skips } }
       const page = await (view?.page(wanted) ?? kv.rows(wanted))
       this.#checkStillOpen(group)
+      if (query.jumps === true) return { ...page, index, age, jumps: kv.jumps }
       if (query.ttls !== true) return { ...page, index, age }
       const rows = await this.#withTtls(page, readable, view)
       this.#checkStillOpen(group)

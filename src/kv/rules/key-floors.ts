@@ -10,6 +10,9 @@ import type { CommandContext, KeyFloors, View } from '../commands/kv-types.js'
  */
 export const FLOORS_KEY = concat(u64(0), Uint8Array.of(0x76))
 
+/** The key of the record of the jumps in the table `answer`, oldest first. Only a group with command set 16 has it. */
+export const JUMPS_KEY = concat(u64(0), Uint8Array.of(0x6a))
+
 const NO_FLOORS: KeyFloors = { deleted: 0, jumped: 0, appended: 0 }
 const CRON_JOBS = utf8Bytes(`${CRON_ROOT}job/`)
 

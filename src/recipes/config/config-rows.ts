@@ -1,7 +1,7 @@
 import { hasPrefix } from '../../base/bytes.js'
 import { encodeText, ownPrefix } from '../shared/names.js'
 import { RETENTION_ROW } from '../shared/retention.js'
-import type { Jump } from '../../kv/rules/jumps.js'
+import type { Jump } from '../../kv/commands/jumps.js'
 
 /**
  * The rows of a project:

@@ -1,5 +1,5 @@
 import { CompactedError } from '../../errors.js'
-import type { Jump } from '../../kv/rules/jumps.js'
+import type { Jump } from '../../kv/commands/jumps.js'
 
 /** The jumps of a group up to a revision. */
 export interface JumpList { readonly revision: number, readonly jumps: readonly Jump[] }

@@ -1,6 +1,6 @@
 import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { Consistency, QuotaStatus } from '../../api/api.js'
-import type { Jump } from '../../kv/rules/jumps.js'
+import type { Jump } from '../../kv/commands/jumps.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { KvChange, KvRow } from '../../kv/commands/kv-types.js'
 import type { ItemsOutcome, ItemsWanted, QueueWaits, TicketCount } from '../../recipes/shared/context.js'

@@ -1,5 +1,4 @@
-import { concat } from '../../base/bytes.js'
-import { Reader, u64, Writer } from '../../base/codec.js'
+import { Reader, Writer } from '../../base/codec.js'
 
 /** A restore, a recovery or a merge. Programs may hold numbers from another group, which mean nothing in this one. */
 export interface Jump {
@@ -10,9 +9,6 @@ export interface Jump {
   /** No version of the other group has reached this number. */
   readonly floor: number
 }
-
-/** The key of the record of the jumps in the table `answer`, oldest first. Only a group with command set 16 has it. */
-export const JUMPS_KEY = concat(u64(0), Uint8Array.of(0x6a))
 
 const JUMP_BYTES = 24
 
