@@ -17,6 +17,8 @@ export interface PoolAdopted {
   readonly clusterId: string
   /** Absent after a recovery. */
   readonly backup?: PoolBackupOrigin | undefined
+  /** The time since the state was taken that has counted for ttls and delays, in ms. Absent if an earlier release has founded the group. */
+  readonly countedMs?: number | undefined
   /**
    * Whether the new group has its first scheduled backup. Until it has, a restore of the pool takes the state from before this restore.
    * Absent if the call has not waited for one: after a recovery, without backups, and in `restoreAll` without `names` or `replace`.
@@ -67,6 +69,11 @@ export interface PoolAdoptOptions extends AbortOptions {
    * two holders, and only its fencing token protects you. Default: no limit.
    */
   maxLeaseWait?: Duration | undefined
+  /**
+   * Whether the time since the backup, or since the last write of a recovered copy, counts for the ttls of keys and the delays of queues.
+   * With false, they go on with the time that they had left. Default true.
+   */
+  countTime?: boolean | undefined
   onProgress?: ((progress: PoolAdoptProgress) => void) | undefined
 }
 

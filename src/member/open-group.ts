@@ -24,9 +24,7 @@ import { MovableRequests } from '../requests/member/movable-requests.js'
 import { RecentWrites } from '../requests/member/recent-writes.js'
 import { scheduleBackups } from '../backup/member/scheduled-backups.js'
 import { defaultGroupLimits } from '../engine/index.js'
-import { equalBytes } from '../base/bytes.js'
-import { Reader, Writer } from '../base/codec.js'
-import { decodeStored } from '../storage/index.js'
+import { putClockOrigin, readClockOrigin } from '../recovery/restore/clock-origin.js'
 import { MachineAdapter } from '../machine/machine-adapter.js'
 import type { ClusterEvents } from '../api/api.js'
 import type { CatchUpProgress } from '../base/catch-up-progress.js'
@@ -79,24 +77,6 @@ const LOG_BUDGETS = 4
 const TRAILING_BUDGETS = 3
 /** With one, the snapshot of a backup would replace the one that a member is still receiving. */
 const KEPT_SNAPSHOTS = 2
-
-const NAME = 'clock-origin'
-
-/** A recovered group has another cluster id, and so counts no downtime. */
-async function readStoredClock (
-  storage: Pick<GroupStorage, 'getStable' | 'identity' | 'namespace'>
-): Promise<ClockOrigin | undefined> {
-  const stored = await storage.getStable(NAME)
-  return stored && decodeStored(storage.namespace, 'its note of the clock', () => {
-    const body = new Reader(stored)
-    return equalBytes(body.bytes(), storage.identity?.clusterId as Uint8Array) ? { term: body.u64(), date: body.u64() } : undefined
-  })
-}
-
-/** A lost note only makes delays and ttls end later. */
-function writeStoredClock (ops: StoreOp[], storage: Pick<GroupStorage, 'identity' | 'putStable'>, origin: ClockOrigin): void {
-  storage.putStable(ops, NAME, new Writer().bytes(storage.identity?.clusterId as Uint8Array).u64(origin.term).u64(origin.date).finish())
-}
 
 /** Returns the limits of log and snapshots that follow from a quota, except those that the program has set. */
 function retentionFor (
@@ -180,7 +160,7 @@ export class OpenGroup {
         isWatched: !isSuspect && (storage.storedConfiguration?.voters.length ?? 0) >= WATCHING_VOTERS,
         onDamage: damage => { if (open !== undefined && open.#isCurrent) open.group.stopDamaged(damage) }
       })
-    const clockOrigin = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
+    const clockOrigin = machine instanceof KvMachine ? await readClockOrigin(storage) : undefined
     const uptime = new GroupUptime(node, timings.electionMs)
     await uptime.load(storage)
     const writes = new RecentWrites(node.writeMemory)
@@ -365,7 +345,7 @@ export class OpenGroup {
   readonly storeUptime = (): void => { this.#storeNote('the uptime', ops => { this.uptime.store(ops, this.storage) }) }
 
   #storeClock (origin: ClockOrigin): void {
-    this.#storeNote('the origin of the clock', ops => { writeStoredClock(ops, this.storage, origin) })
+    this.#storeNote('the origin of the clock', ops => { putClockOrigin(ops, this.storage, origin) })
   }
 
   /** The write is not synced and may fail, because the group can do without the note. */

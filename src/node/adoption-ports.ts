@@ -1,22 +1,27 @@
 import { fromString } from 'uint8arrays/from-string'
-import { DiskFullError, StoreCorruptError, UnavailableError } from '../errors.js'
+import { DiskFullError, NotFoundError, StoreCorruptError, UnavailableError } from '../errors.js'
 import { resolveJoinOptions } from '../api/options.js'
-import { hex } from '../base/bytes.js'
+import { openBackup } from '../backup/backup-file.js'
+import { setAsideBackup } from '../backup/member/set-aside-backup.js'
+import { equalBytes, hex } from '../base/bytes.js'
 import { longestLease } from '../base/name-rest.js'
 import { KvMachine } from '../kv/index.js'
 import { openDamagedStorage, openGroupStorage, RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../storage/index.js'
 import { peerIdOf } from '../wire/index.js'
 import { isClosedForAdoption, setClosing } from '../recovery/restore/closing.js'
+import { countedMs, takenAtOf } from '../recovery/restore/counted-time.js'
 import { bytesToRestore, foundFromBackup } from '../recovery/restore/from-backup.js'
 import { foundFromCopy, lastEntry } from '../recovery/restore/from-copy.js'
 import { IncomingBackup } from '../recovery/restore/incoming-backup.js'
-import { highestRevision, readStoredGroup } from '../recovery/restore/stored-group.js'
+import { openSetAside } from '../recovery/restore/set-aside-group.js'
+import { highestRevision, readLogEnd, readStoredGroup } from '../recovery/restore/stored-group.js'
 import { nodeRequest } from '../requests/protocol/requests.js'
 import type { ServiceParts } from './raft-service.js'
 import type { JoinOptions } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { GroupHandle } from '../engine/index.js'
 import type { KvState } from '../machine/types.js'
+import type { Founding } from '../recovery/restore/restored-group.js'
 import type { AdoptionPorts, BackupPiece, NewGroup, StoredCopy } from '../addons/pool/adoption-ports.js'
 import type { DiskRoom, GroupStorage, GroupStorageOptions, OrderedStore } from '../storage/index.js'
 
@@ -25,6 +30,8 @@ const PIECE_MS = 30_000
 const CHECK_MS = 10 * 60_000
 /** A backup needs space three times: as it arrives, as a snapshot, and as rows. */
 const SPACE_FACTOR = 3
+
+const reasonFor = (adopted: string): string => `the pool has adopted cluster ${adopted}`
 
 function noRoomForBackup (): DiskFullError {
   return new DiskFullError('The disk of this node has no room for the backup: free some space, or drain the node, and restore again')
@@ -100,21 +107,52 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     })
   }
 
-  async found (namespace: string, { id, revision, from, ended }: NewGroup, options: JoinOptions, signal: AbortSignal): Promise<void> {
+  async timeToCount (namespace: string, { id, from, countTime }: NewGroup, options: JoinOptions): Promise<number> {
+    const takenAt = from === 'backup'
+      ? takenAtOf(await new IncomingBackup(this.#store, id).open(resolveJoinOptions(options).keys))
+      : await this.#withStorage(namespace, options, async storage => (await lastEntry(await readStoredGroup(storage))).time)
+    return countedMs({ countTime, now: this.parts().node.clock.wall() }, takenAt)
+  }
+
+  async found (namespace: string, group: NewGroup, options: JoinOptions, signal: AbortSignal): Promise<void> {
+    const { id, revision, from, ended, countTime } = group
     const { self, clock, scheduler } = this.parts().node
     const identity = { clusterId: fromString(id, 'base16'), incarnation: this.newId() }
-    const founding = { store: this.#store, self: self.toString(), identity, now: clock.wall(), revision, ended, scheduler }
-    if (from === 'backup') await this.setAside(namespace, id, options)
+    const kind = from === 'copy' ? 'recovery' : undefined
+    const founding: Founding = {
+      store: this.#store, self: self.toString(), identity, now: clock.wall(), revision, ended, scheduler, countTime, kind
+    }
+    if (from === 'copy' && await this.#foundInPlace(namespace, founding, options)) return
+    await this.setAside(namespace, id, options)
     await this.#withStorage(namespace, options, async storage => {
       if (storage.identity !== undefined && hex(storage.identity.clusterId) === id) return
-      if (from === 'copy') await foundFromCopy(founding, await readStoredGroup(storage))
-      else {
-        const backup = await new IncomingBackup(this.#store, id).open(resolveJoinOptions(options).keys)
-        const guard = this.#guards.get(id) ?? new RoomGuard(this.#room, clock, () => new DiskFullError(
-          `The disk of this node has no room to restore ${namespace}: free some space or enlarge the disk, and the restore goes on`))
-        this.#guards.set(id, guard)
-        await foundFromBackup(founding, storage, backup, signal, guard)
+      const { keys } = resolveJoinOptions(options)
+      await using copy = from === 'copy' ? await openSetAside(this.#store, namespace, { keys, clock, signal }) : undefined
+      if (copy !== undefined && copy.membership.reason !== reasonFor(id)) {
+        throw new NotFoundError(`This node has lost its copy of ${namespace} during the recovery: restore a backup`)
       }
+      const backup = copy === undefined
+        ? await new IncomingBackup(this.#store, id).open(keys)
+        : await openBackup(setAsideBackup(namespace, copy, { signal }), undefined)
+      const guard = this.#guards.get(id) ?? new RoomGuard(this.#room, clock, () => new DiskFullError(
+        `The disk of this node has no room to restore ${namespace}: free some space or enlarge the disk, and the restore goes on`))
+      this.#guards.set(id, guard)
+      await foundFromBackup(founding, storage, backup, signal, guard)
+    })
+  }
+
+  /**
+   * Continues the log of this node's copy, which needs no room. Resolves with false if the copy must be kept as it is instead: it may be
+   * the last one, and a wrong time of day would end its keys.
+   */
+  async #foundInPlace (namespace: string, founding: Founding, options: JoinOptions): Promise<boolean> {
+    return await this.#withStorage(namespace, options, async storage => {
+      if (storage.identity === undefined) return false
+      if (equalBytes(storage.identity.clusterId, founding.identity.clusterId)) return true
+      const group = await readStoredGroup(storage)
+      if (founding.countTime !== false && (await readLogEnd(this.#store, group)).lastTime !== undefined) return false
+      await foundFromCopy(founding, group)
+      return true
     })
   }
 
@@ -128,7 +166,7 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     })
     try {
       if (storage.identity === undefined || hex(storage.identity.clusterId) === adopted) return
-      await storage.setAside({ reason: `the pool has adopted cluster ${adopted}`, at: clock.wall() })
+      await storage.setAside({ reason: reasonFor(adopted), at: clock.wall() })
     } finally {
       await storage.close()
     }

@@ -19,6 +19,7 @@ export interface NewGroup {
   /** The last revision of the old group. */
   readonly revision: number
   readonly from: 'backup' | 'copy'
+  readonly countTime?: boolean | undefined
   /** Cluster ids of the name's earlier groups in this pool. */
   readonly ended?: readonly string[] | undefined
 }
@@ -40,6 +41,8 @@ export interface AdoptionPorts {
   setClosing: (namespace: string, adoption: string | undefined, options: { expectedIndex: number, signal: AbortSignal }) => Promise<End>
   /** Returns undefined if this node has no data. The namespace must be closed, as for the next two. */
   inspect: (namespace: string, options: JoinOptions) => Promise<StoredCopy | undefined>
+  /** Returns the time that the new group would count for ttls and delays if it were founded now, in ms. */
+  timeToCount: (namespace: string, group: NewGroup, options: JoinOptions) => Promise<number>
   /** Makes this node the only member of the new group, unless it has that group already. */
   found: (namespace: string, group: NewGroup, options: JoinOptions, signal: AbortSignal) => Promise<void>
   /** Sets the data aside, unless it is of the group `adopted`. */

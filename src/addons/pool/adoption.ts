@@ -22,6 +22,8 @@ export interface Adoption {
   /** How the old group has ended, by peer: a report of its leader, or one of each survivor. For a resting name, the key is `deleted`. */
   readonly ends?: Readonly<Record<string, End>> | undefined
   readonly maxLeaseWaitMs?: number | undefined
+  /** False if the time since the state was taken does not count. */
+  readonly countTime?: boolean | undefined
 }
 
 export interface End {
@@ -37,6 +39,8 @@ export interface Adopted {
   readonly at: number
   /** Absent after a recovery. */
   readonly origin?: PoolBackupOrigin | undefined
+  /** The time that has counted for ttls and delays, in ms. */
+  readonly countedMs?: number | undefined
   /** Cluster ids of the earlier groups. Their data is set aside, and not erased. */
   readonly replaced: readonly string[]
   /** True until the first scheduled backup, before which the earlier group counts as current. Absent if none is awaited. */

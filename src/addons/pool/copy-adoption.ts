@@ -211,10 +211,12 @@ export class CopyAdoption {
   /** Replaces the cluster id. The new group is founded only afterwards, so it cannot serve anybody before. */
   async #takeName (assigned: Versioned<Placement>, adoption: Adoption, signal: AbortSignal): Promise<true> {
     const { value: before } = assigned
-    const { self } = this.copy.ports
-    const { id, at, backup, ends = {} } = adoption
+    const { self, adoption: ports } = this.copy.ports
+    const { id, at, backup, countTime, ends = {} } = adoption
     const revision = Math.max(0, ...Object.values(ends).map(end => end.revision))
-    await this.#remember({ id, revision, from: backup === undefined ? 'copy' : 'backup' })
+    const group: NewGroup = { id, revision, from: backup === undefined ? 'copy' : 'backup', countTime }
+    const countedMs = await ports.timeToCount(this.#namespace, group, this.copy.options())
+    await this.#remember(group)
     const nodes = [self, ...without(adoption.nodes, [self])].slice(0, adoption.nodes.length)
     const leaving = without([...before.nodes, ...before.leaving], nodes)
     const old = [...before.adopted?.replaced ?? [], before.id, ...Object.values(ends).map(({ copy }) => copy?.clusterId)]
@@ -225,7 +227,9 @@ export class CopyAdoption {
       abandoned: leaving,
       settings: backup?.settings ?? before.settings,
       keepers: before.keepers,
-      adopted: { at, origin: backup?.origin, replaced, awaitsBackup: (backup !== undefined && this.copy.makesBackups) || undefined }
+      adopted: {
+        at, origin: backup?.origin, countedMs, replaced, awaitsBackup: (backup !== undefined && this.copy.makesBackups) || undefined
+      }
     }, signal)
     return true
   }

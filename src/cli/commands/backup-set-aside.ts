@@ -38,7 +38,8 @@ export async function backUpSetAside (file: string | undefined, parsed: Parsed, 
   const onBytes = (step: 'read' | 'write', bytes: number): void => {
     show(`${step === 'read' ? 'reading' : 'writing'}, ${bytes.toLocaleString('en-US')} bytes`, { step, bytes })
   }
-  const { setAsideBackup, withSetAside } = await import('../../recovery/offline/set-aside-backup.js')
+  const { setAsideBackup } = await import('../../backup/member/set-aside-backup.js')
+  const { withSetAside } = await import('../../recovery/offline/with-set-aside.js')
   const options = { keys, incarnation, committedOnly: parsed.flag('committed'), signal, onProgress }
   await withSetAside(dataDir, namespace, options, async group => {
     const { membership: { clusterId, at, reason }, committed, committedRevision, lastIndex, end: { index }, others } = group

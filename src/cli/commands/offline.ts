@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline/promises'
 import { checkNamespace } from '../../api/validate.js'
+import { countedLine, noCountTime } from '../counted-time.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
@@ -31,13 +32,15 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
     for (const line of recoveryWarning(namespace, facts)) output.err(line)
     return await isTyped(facts.clusterId, signal)
   }
-  const recovered = await recoverGroup({ dataDir, namespace, keys: await keyRing(parsed), confirm, signal })
+  const countTime = !parsed.flag('no-count-time')
+  const recovered = await recoverGroup({ dataDir, namespace, keys: await keyRing(parsed), confirm, countTime, signal })
   if (recovered === undefined) {
     output.err('That is not the cluster id. Nothing was changed')
     return 1
   }
   printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
     `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
+    `${countedLine(recovered.countedMs)}.`,
     `The data as it was before is in ${recovered.copy}.`,
     'Start this node, and then the others one at a time. Keep their data: it may have writes that this node lacks.',
     shell`After each, run "raftmesh ready ${namespace}" there. It fails while that node sees two groups.`,
@@ -55,6 +58,7 @@ export function recoveryWarning (namespace: string, facts: RecoveryFacts): strin
     `${namespace}, cluster ${clusterId}: besides this node, ${reached.length} of its ${voters.length} voters respond.`,
     `The log of this node ends at index ${lastIndex}${written}.`,
     'Everything that the others have acknowledged after that is lost.',
+    `${countedLine(facts.countedMs)}.`,
     'If another node of the group is left, compare with "raftmesh inspect" there, and recover the one whose log has the higher last term,',
     'or with the same last term the higher last index.',
     'If the other nodes can come back, start them instead.',
@@ -116,7 +120,7 @@ export const offlineCommands = {
   recover: {
     positionals: ['NS'],
     summary: 'replace a group that has lost its majority for good, from the data of one node that is not running',
-    options: stopped,
+    options: { ...noCountTime, ...stopped },
     run: runRecover
   }
 } as const satisfies Record<string, Command>

@@ -1,4 +1,5 @@
 import { checkNamespace } from '../../api/validate.js'
+import { countedLine, noCountTime } from '../counted-time.js'
 import { STANDARD_STREAM } from '../input-file.js'
 import { keyRing } from '../key-file.js'
 import { errorText, printProgress, toJson } from '../output.js'
@@ -21,7 +22,7 @@ async function withRestorer (
   const init = { encryptionKey: await keyRing(parsed), timeoutMs: requestTimeout(parsed), signal }
   const options = {
     missingStayOff: parsed.flag('missing-stay-off'), maxLeaseWait: parsed.number('max-lease-wait'), signal,
-    onProgress: progressPrinter(parsed, context)
+    countTime: !parsed.flag('no-count-time'), onProgress: progressPrinter(parsed, context)
   }
   const { withPoolRestorer } = await import('../reach-pool.js')
   await using node = await reachNode(parsed, { signal })
@@ -45,9 +46,9 @@ function progressPrinter (parsed: Parsed, { output }: RunContext): (progress: Po
   }
 }
 
-function adoptedLine (pool: string, { name, clusterId, backup }: PoolAdopted): string {
+function adoptedLine (pool: string, { name, clusterId, backup, countedMs = 0 }: PoolAdopted): string {
   const how = backup === undefined ? 'recovered' : `restored from the backup of ${backup.namespace} of ${backup.createdAt}`
-  return `${pool}/${name} is ${how}, as cluster ${clusterId}`
+  return `${pool}/${name} is ${how}, as cluster ${clusterId}. ${countedLine(countedMs)}`
 }
 
 function warnOfMissingBackup (parsed: Parsed, { output }: RunContext, { name, backedUp }: PoolAdopted): void {
@@ -70,6 +71,8 @@ function printResults (parsed: Parsed, context: RunContext, results: readonly Po
     for (const result of results) if (result.outcome === 'failed') output.out(`FAILED ${result.name}: ${errorText(result.error)}`)
     output.out(`${parsed.positionals[0]}: ${count('restored')} restored, ${count('skipped')} there already, ` +
       `${count('deleted')} left deleted, ${count('failed')} failed`)
+    const counted = results.flatMap(result => result.outcome === 'restored' ? [result.countedMs ?? 0] : [])
+    if (counted.length > 0) output.out(`For the oldest backup: ${countedLine(counted.reduce((a, b) => Math.max(a, b)))}`)
     if (parsed.flag('replace') && count('skipped') > 0) {
       output.err('raftmesh: names that were just restored keep the writes since then. To set one back again, give its --name')
     }
@@ -131,6 +134,7 @@ const adoptOptions = {
     type: 'string', value: 'MS', least: 0,
     help: "wait at most this long for the old group's leases; a lock may then have two holders (default: no limit)"
   },
+  ...noCountTime,
   ...rights,
   ...reach,
   timeout: eachRequest

@@ -1,5 +1,6 @@
 import { checkNamespace } from '../../api/validate.js'
 import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrTarget, noBackup, readBackupFile } from '../backup-target.js'
+import { countedLine, noCountTime } from '../counted-time.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, toJson, warningLine } from '../output.js'
@@ -22,14 +23,15 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
   checkNamespace(namespace)
   const { restoreAfterRest } = await import('../../recovery/offline/restore.js')
   const { closing } = await import('../../backup/store/verify.js')
-  const options = { dataDir, namespace, ...keyOption(await keyRing(parsed)), signal }
+  const options = { dataDir, namespace, ...keyOption(await keyRing(parsed)), countTime: !parsed.flag('no-count-time'), signal }
   const rest = restOptions(parsed, context)
   const restore: Restore = async source => await closing(source, async pieces => await restoreAfterRest(pieces, options, rest))
-  const { clusterId, header } = file === undefined
+  const { clusterId, header, countedMs } = file === undefined
     ? await restoreStored(parsed.text('source') ?? namespace, restore, parsed, context)
     : await restore(await readBackupFile(file, parsed, context))
-  printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header })] : [
+  printLines(output, parsed.flag('json') ? [toJson({ namespace, clusterId, from: header, countedMs })] : [
     `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
+    countedLine(countedMs),
     shell`Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
     '--listen. Other nodes can then join',
     'Access tokens, roles and the allow-list are those of the backup. Revoke again what you have revoked since',
@@ -64,6 +66,7 @@ export const restoreCommands = {
     options: {
       namespace: { type: 'string', short: 'n', value: 'NS', help: 'name of the new namespace (required)' },
       ...ignoreLeases,
+      ...noCountTime,
       ...backupChoice,
       source: { type: 'string', value: 'NS', help: 'with --from: namespace whose backup is restored (default: --namespace)' },
       ...stopped

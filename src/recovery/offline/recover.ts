@@ -10,6 +10,7 @@ import { isQuorum } from '../../raft/quorum.js'
 import { copyDataDirectory } from '../../storage/index.js'
 import { peerOf } from '../../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
+import { countedMs } from '../restore/counted-time.js'
 import { foundFromCopy, lastEntry } from '../restore/from-copy.js'
 import { highestRevision, openStoredGroup } from '../restore/stored-group.js'
 import { readRecoveryMark } from '../restore/recovery-mark.js'
@@ -26,6 +27,8 @@ export interface RecoverOptions extends AbortOptions {
   readonly dataDir: string
   readonly namespace: string
   readonly keys?: KeyRing | undefined
+  /** Whether the time since the last entry counts for ttls and delays. Default true. */
+  readonly countTime?: boolean | undefined
   /** Gets what is known before anything is changed. Nothing happens unless it resolves with true. */
   readonly confirm: (facts: RecoveryFacts) => Promise<boolean>
 }
@@ -42,6 +45,8 @@ export interface RecoveryFacts {
   readonly lastIndex: number
   /** When that entry was written, by the clock of the leader at that time. */
   readonly lastWrite: Date
+  /** The time since then that would count for ttls and delays, in ms. */
+  readonly countedMs: number
   /** The role of this node by its own disk. The group may have changed it since. */
   readonly role: 'voter' | 'learner' | 'none'
   /** Whether the group has the command set with which it gives way also if it has a leader again, and this node has no vote. */
@@ -53,6 +58,8 @@ export interface Recovered {
   readonly clusterId: string
   /** Copy of the data directory as it was before. */
   readonly copy: string
+  /** The time since the last entry that has counted for ttls and delays, in ms. */
+  readonly countedMs: number
 }
 
 /**
@@ -69,7 +76,7 @@ export interface Recovered {
  * `openStoredGroup`
  */
 export async function recoverGroup (options: RecoverOptions): Promise<Recovered | undefined> {
-  const { namespace, keys, confirm, signal } = options
+  const { namespace, keys, confirm, countTime, signal } = options
   const dataDir = dataPath(options.dataDir)
   const facts = await inspectForRecovery(options).catch((error: unknown) => {
     if (!(error instanceof StoreCorruptError)) throw error
@@ -88,8 +95,8 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
       throw new ConflictError(`${namespace} has changed on ${dataDir} meanwhile: begin again`)
     }
     const identity = newIdentity()
-    await foundFromCopy({ store: store.store, self: await identityOf(store), identity, now: Date.now() }, group, clusterIdOf(group))
-    return { clusterId: hex(identity.clusterId), copy }
+    const founding = { store: store.store, self: await identityOf(store), identity, now: Date.now(), countTime }
+    return { clusterId: hex(identity.clusterId), copy, countedMs: await foundFromCopy(founding, group, clusterIdOf(group)) }
   } finally {
     await group.storage.close()
   }
@@ -118,7 +125,8 @@ async function inspectForRecovery (options: RecoverOptions): Promise<RecoveryFac
     const { configuration = makeConfiguration([]) } = group.initial.configurations.at(-1) ?? {}
     const role = facts.voters.includes(self) ? 'voter' : configuration.learners.map(peerOf).includes(self) ? 'learner' : 'none'
     const decidesTogether = commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts
-    return { ...facts, lastIndex: last.index, lastWrite: new Date(last.time), role, decidesTogether }
+    const counted = group.isKv ? countedMs({ countTime: options.countTime, now: Date.now() }, last.time) : 0
+    return { ...facts, lastIndex: last.index, lastWrite: new Date(last.time), countedMs: counted, role, decidesTogether }
   })
 }
 

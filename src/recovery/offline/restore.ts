@@ -1,4 +1,5 @@
 import { systemClock } from '../../base/async/clock.js'
+import { checkBoolean } from '../../base/arguments.js'
 import { hex } from '../../base/bytes.js'
 import { ConflictError, DiskFullError } from '../../errors.js'
 import { openBackup } from '../../backup/backup-file.js'
@@ -24,16 +25,26 @@ export interface RestoreOptions extends AbortOptions {
   readonly namespace: string
   /** Key of the backup, and of the new namespace: see the option of `join`. */
   readonly encryptionKey?: JoinOptions['encryptionKey']
+  /**
+   * Whether the time since the backup counts for the ttls of keys and the delays of queues, by this machine's time of day. With false,
+   * they go on with the time that they had left. Default true.
+   */
+  readonly countTime?: boolean | undefined
 }
 
 /** The group that was made from a backup. `clusterId` is in hex. */
-export interface Restored { readonly clusterId: string, readonly header: BackupHeader }
+export interface Restored {
+  readonly clusterId: string
+  readonly header: BackupHeader
+  /** The time since the backup that has counted for ttls and delays, in ms. */
+  readonly countedMs: number
+}
 
 /**
  * Makes a new group from a backup, on a node that is not running. When the node starts and joins the namespace, it is the only member, and
  * others can join. The group has the state of the backup, with all versions and the rules about who may join, read and write. Its next
  * revision is above those of the old group and of earlier restores, so that no fencing token is used twice. That relies on this
- * machine's clock.
+ * machine's clock. Keys whose ttl has ended since the backup are gone.
  *
  * @throws BackupError if the backup is damaged or incomplete: nothing was restored; EncryptionKeyError if its key is missing; ConflictError
  * if the node has data of that namespace; StoreInUseError if the node is running; DiskFullError if the data does not fit the disk
@@ -47,6 +58,7 @@ export async function restoreAfterRest (source: AsyncIterable<Uint8Array>, optio
   const { dataDir, namespace, signal } = options
   checkNamespace(namespace)
   checkProtections(options)
+  const countTime = checkBoolean(options.countTime, true, 'countTime')
   const keys = resolveKeyRing(options.encryptionKey)
   const backup = await openBackup(source, keys)
   if (keys !== undefined && keys.current.id !== backup.header.key?.id && isWeak(keys.current)) {
@@ -62,8 +74,9 @@ export async function restoreAfterRest (source: AsyncIterable<Uint8Array>, optio
     const identity = newIdentity()
     const guard = new RoomGuard(await roomOf(store), systemClock, () => new DiskFullError(
       `The disk of ${dataDir} has no room for the backup, and nothing was restored: free some space, or choose a larger disk`))
-    await foundFromBackup({ store: store.store, self: await identityOf(store), identity, now: Date.now() }, storage, backup, signal, guard)
-    return { clusterId: hex(identity.clusterId), header: backup.header }
+    const founding = { store: store.store, self: await identityOf(store), identity, now: Date.now(), countTime }
+    const countedMs = await foundFromBackup(founding, storage, backup, signal, guard)
+    return { clusterId: hex(identity.clusterId), header: backup.header, countedMs }
   } finally {
     await storage.close()
   }

@@ -5,12 +5,16 @@ import { withMachineVersion } from '../../access/policy.js'
 import { isKvSnapshot } from '../../backup/backup.js'
 import { decompressChunk, invalidBackup } from '../../backup/backup-file.js'
 import { KvMachine } from '../../kv/index.js'
+import { NOW_KEY } from '../../kv/rules/clock.js'
+import { decodeKvSnapshot } from '../../kv/store/kv-snapshot.js'
 import { sha256 } from '../../storage/group/chunks.js'
 import { bytesOfRows, isSealed } from '../../storage/index.js'
 import { isClusterId, newOrigin } from '../lineage/origin.js'
 import { CodecError } from '../../base/codec.js'
+import { countedMs, countTime, lastTimeIn, takenAtOf } from './counted-time.js'
 import { putRestoreMark } from './restore-mark.js'
 import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './restored-group.js'
+import type { LastTime } from './counted-time.js'
 import type { Founding } from './restored-group.js'
 import type { OpenedBackup } from '../../backup/backup-file.js'
 import type { Configuration, Entry, SnapshotMeta } from '../../raft/types.js'
@@ -27,14 +31,16 @@ export function bytesToRestore ({ header, manifest }: Pick<OpenedBackup, 'header
 /**
  * Fills an empty storage with a new group that has the state of a backup. This node is its only member.
  *
+ * @returns the time that is counted since the state was taken, in ms
  * @throws DiskFullError if `guard` finds no room for it. The storage is then empty again
  */
 export async function foundFromBackup (
   founding: Founding, storage: GroupStorage, backup: OpenedBackup, signal?: AbortSignal, guard?: RoomGuard
-): Promise<void> {
+): Promise<number> {
   const claim = guard?.begin(bytesToRestore(backup, isSealed(storage)))
   try {
     await found(founding, storage, backup, { signal, takeRoom: claim?.take })
+    return backup.header.revision === undefined ? 0 : countedMs(founding, takenAtOf(backup))
   } finally {
     await claim?.giveBack()
   }
@@ -48,7 +54,7 @@ async function found (founding: Founding, storage: GroupStorage, backup: OpenedB
   const { clusterId, namespace: source } = backup.header
   if (!isClusterId(clusterId)) throw invalidBackup('its cluster id is not in hex')
   const from = { ...backup.manifest, clusterId, index: lastIndex ?? backup.manifest.index }
-  const origin = newOrigin(source === storage.namespace ? 'restore' : 'copy', from, now, ended)
+  const origin = newOrigin(founding.kind ?? (source === storage.namespace ? 'restore' : 'copy'), from, now, ended)
   const recorded = backup.header.revision === undefined ? policy : withBuiltIn(policy)
   const configuration = firstConfiguration(self, identity, recorded, undefined, origin)
   if (lastIndex !== undefined) return await foundWithLog(founding, storage, backup, configuration, limits)
@@ -65,7 +71,11 @@ async function found (founding: Founding, storage: GroupStorage, backup: OpenedB
     const prepared = await prepareKv(machine, storage, manifest, limits)
     const revision = startAbove(Math.max(reached, backup.header.revision ?? backup.manifest.index), time, POSITIONS, now)
     const entries = prepared === undefined ? [] : [raiseEntry(next, revision, { sequences: true })]
+    const lastTime = prepared && await readLastTime(storage.openStaged(manifest))
+    const count = countTime(founding, lastTime, takenAtOf(backup), { ...next, index: next.index + 1 })
+    if (count !== undefined) entries.push(count.entry)
     storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
+    count?.putNote(ops, storage)
     if (prepared === undefined) putRestoreMark(ops, storage, term)
     // Everything or nothing: until this batch is durable, the node has no such group.
     await store.batch([...ops, ...prepared?.ops ?? []], { sync: true })
@@ -157,6 +167,18 @@ async function prepareKv (
     await storage.discardStaged()
     throw isInvalid ? invalidBackup(error.message, error) : error
   }
+}
+
+/** The rows are the first part of a snapshot, in the order of their keys. */
+async function readLastTime (state: AsyncIterable<Uint8Array>): Promise<LastTime | undefined> {
+  for await (const items of decodeKvSnapshot(state)) {
+    for (const item of items) {
+      if (item.type === 'head') continue
+      const order = item.type === 'row' ? Buffer.compare(item.row.key, NOW_KEY) : 1
+      if (order >= 0) return order === 0 && item.type === 'row' ? lastTimeIn(item.row) : undefined
+    }
+  }
+  return undefined
 }
 
 async function startsAsKv (state: AsyncIterable<Uint8Array>): Promise<boolean> {

@@ -4,7 +4,8 @@ import { newOrigin } from '../lineage/origin.js'
 import { decodePolicy, emptyPolicy } from '../../access/policy.js'
 import { allMembers, peerPart } from '../../requests/protocol/group-view.js'
 import { putRecoveryMark } from './recovery-mark.js'
-import { highestRevision, storedEntries } from './stored-group.js'
+import { countedMs, countTime } from './counted-time.js'
+import { readLogEnd, storedEntries } from './stored-group.js'
 import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './restored-group.js'
 import type { StoredGroup } from './stored-group.js'
 import type { Founding } from './restored-group.js'
@@ -14,10 +15,11 @@ import type { StoreOp } from '../../storage/index.js'
 /**
  * Replaces a stored group by a new one with its whole log, in one batch. This node is the only member. `replaces`: cluster id of a group
  * whose members and clients move to the new one by themselves. The node then asks for that group before it first serves.
+ *
+ * @returns the time that is counted since the last entry, in ms
  */
-export async function foundFromCopy (
-  { store, self, identity, now, ended, revision = 0 }: Founding, group: StoredGroup, replaces?: Uint8Array
-): Promise<void> {
+export async function foundFromCopy (founding: Founding, group: StoredGroup, replaces?: Uint8Array): Promise<number> {
+  const { store, self, identity, now, ended, revision = 0 } = founding
   const { storage, initial, isKv } = group
   const last = await lastEntry(group)
   // The log must go on at the next index. So only index and term together are never used twice.
@@ -32,19 +34,23 @@ export async function foundFromCopy (
   const recovered = { ...newOrigin('recovery', source, now, ended), ...(replaces === undefined ? {} : { founder: self }) }
   const configuration = firstConfiguration(self, identity, policy, replaces, recovered)
   entries.push(configurationEntry(next(), configuration))
+  const end = isKv ? await readLogEnd(store, group) : undefined
   // After the configuration, which names the command set that this entry needs.
-  if (isKv) {
-    const reached = Math.max(revision, await highestRevision(store, group))
-    entries.push(raiseEntry(next(), startAbove(reached, last.time, POSITIONS, now), { sequences: true }))
+  if (end !== undefined) {
+    entries.push(raiseEntry(next(), startAbove(Math.max(revision, end.revision), last.time, POSITIONS, now), { sequences: true }))
   }
+  const count = countTime(founding, end?.lastTime, last.time, next())
+  if (count !== undefined) entries.push(count.entry)
   const ops: StoreOp[] = []
   // This node is the only member, so the whole log is committed by decision of the operator.
   storage.refound(ops, identity, { entries, hardState: { term, commit: last.index + entries.length } })
+  count?.putNote(ops, storage)
   if (replaces !== undefined) {
     const members = (old === undefined ? [] : allMembers(old)).map(peerPart).filter(peer => peer !== self)
     putRecoveryMark(ops, storage, identity, { from: hex(replaces), members, declined: merge?.declines ?? [] })
   }
   await store.batch(ops, { sync: true })
+  return isKv ? countedMs(founding, last.time) : 0
 }
 
 export async function lastEntry ({ storage, initial }: StoredGroup): Promise<Pick<Entry, 'index' | 'term' | 'time'>> {

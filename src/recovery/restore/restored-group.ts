@@ -55,10 +55,14 @@ export interface Founding {
   readonly identity: GroupIdentity
   /** Wall-clock time, in ms. */
   readonly now: number
+  /** Whether the time since the state was taken counts for ttls and delays. Default true. */
+  readonly countTime?: boolean | undefined
   /** A revision that the old group has reached elsewhere. The restored group begins above it. Default 0. */
   readonly revision?: number
   /** Cluster ids of the groups of this name that a pool has ended, the most recent one last. */
   readonly ended?: readonly string[] | undefined
+  /** Set if a backup has the founder's own data. */
+  readonly kind?: 'recovery' | undefined
   /** The scheduler of the node, if it is running. */
   readonly scheduler?: Scheduler
 }

@@ -3,9 +3,12 @@ import { decodePolicy } from '../../access/policy.js'
 import { decodeBundle, isBundle } from '../../kv/commands/bundle.js'
 import { KvMachine } from '../../kv/index.js'
 import { decodeKvCommand } from '../../kv/definitions/kv-command.js'
+import { NOW_KEY } from '../../kv/rules/clock.js'
 import { isKvSnapshot } from '../../backup/backup.js'
 import { openGroupStorage } from '../../storage/index.js'
+import { lastTimeIn } from './counted-time.js'
 import { storedNamespaces } from './stored-groups.js'
+import type { LastTime } from './counted-time.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Entry, InitialState } from '../../raft/types.js'
 import type { GroupStorage, NodeStore, OrderedStore } from '../../storage/index.js'
@@ -70,16 +73,31 @@ export async function * storedEntries (storage: Pick<GroupStorage, 'read'>, from
 }
 
 /** Returns a revision that the KV has not passed after all entries of the log. */
-export async function highestRevision (store: OrderedStore, { storage, initial }: StoredGroup): Promise<number> {
+export async function highestRevision (store: OrderedStore, group: StoredGroup): Promise<number> {
+  return (await readLogEnd(store, group)).revision
+}
+
+/** Returns the {@link highestRevision}, and the last time of the clock if the KV has used it. */
+export async function readLogEnd (
+  store: OrderedStore, { storage, initial }: StoredGroup
+): Promise<{ revision: number, lastTime: LastTime | undefined }> {
   const machine = new KvMachine({ store, namespace: storage.namespace, vault: storage.vault, slot: storage.slot, log: storage })
   const applied = await machine.open()
   let { revision } = machine
-  await machine.close()
+  const row = await machine.row(NOW_KEY).finally(async () => { await machine.close() })
+  let lastTime = row && lastTimeIn(row)
   // Later commands are only looked at. Applying them would change the state of a group that may still exist.
   for await (const { kind, data } of storedEntries(storage, applied + 1, initial.lastIndex)) {
-    if (kind === 'command') revision = highestAfter(revision, data)
+    if (kind !== 'command') continue
+    revision = highestAfter(revision, data)
+    lastTime = lastStampIn(data) ?? lastTime
   }
-  return revision
+  return { revision, lastTime }
+}
+
+function lastStampIn (data: Uint8Array): LastTime | undefined {
+  const commands = isKvCommand(data) ? isBundle(data) ? decodeBundle(data) : [data] : []
+  return commands.map(command => decodeKvCommand(command)).findLast(command => command.type === 'stamped')?.stamp
 }
 
 /** Returns the highest revision that a group of revision `before` can have after an entry. */

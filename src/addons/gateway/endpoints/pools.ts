@@ -201,12 +201,19 @@ export const poolEndpoints: readonly Endpoint[] = [
     body: z.strictObject({
       missingStayOff: z.boolean().optional().describe('Confirms that the nodes of the old group that are down stay off'),
       force: z.boolean().optional().describe('Recover although a majority of the copies seems to be up'),
-      maxLeaseWait: z.int().optional().describe("Longest wait for the old group's leases, in ms")
+      maxLeaseWait: z.int().optional().describe("Longest wait for the old group's leases, in ms"),
+      countTime: z.boolean().optional().describe('With false, the time since the last write does not count for ttls and delays')
     }),
-    answers: { 200: { description: 'The new group is ready', body: placement }, 404: noSuchName },
+    answers: {
+      200: {
+        description: 'The new group is ready',
+        body: placement.extend({ countedMs: z.int().optional().describe('The time that has counted for ttls and delays') })
+      },
+      404: noSuchName
+    },
     handle: async call => await change(call, async pool => {
-      await pool.recover(call.params.text('name'), { ...call.body, signal: call.signal })
-      return await placementOf(pool, call)
+      const { countedMs } = await pool.recover(call.params.text('name'), { ...call.body, signal: call.signal })
+      return { ...await placementOf(pool, call), countedMs }
     })
   }),
   drainEndpoint('PUT', 'Move all copies off a node of a pool, given by its peer id or its name'),

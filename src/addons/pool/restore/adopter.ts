@@ -31,6 +31,7 @@ export interface AdopterInit extends Pick<PoolPorts, 'clock' | 'random' | 'reach
 export interface AdopterOptions {
   readonly missingStayOff: boolean
   readonly maxLeaseWaitMs: number | undefined
+  readonly countTime?: boolean
   readonly signal: AbortSignal | undefined
   /** Whether the call waits until enough nodes for a group are up. */
   readonly needsNodes?: boolean
@@ -113,7 +114,8 @@ export class Adopter {
         at: clock.wall(),
         ticket: kind === 'restore' ? hashOfTicket(ticket) : undefined,
         ends: leaseMs === 0 || before?.id !== undefined ? undefined : { deleted: { revision: 0, leaseMs } },
-        maxLeaseWaitMs: this.options.maxLeaseWaitMs
+        maxLeaseWaitMs: this.options.maxLeaseWaitMs,
+        countTime: this.options.countTime
       }
       return { ...before?.id === undefined ? reserved(before, groups) : before, adoption }
     })
@@ -166,15 +168,15 @@ export class Adopter {
     return wasPending
   }
 
-  /** Resolves once the group `id` serves the name. `bytes`: size of its backup. */
+  /** Resolves once the group `id` serves the name, with the time that it has counted. `bytes`: size of its backup. */
   async finish (
     { name, id }: Pick<Begun, 'name' | 'id'>, bytes: number, onStep: (step: AdoptionStep, waitMs: number | undefined) => void
-  ): Promise<void> {
+  ): Promise<number | undefined> {
     const { clock } = this.init
     let last: { step: AdoptionStep, endsAt: number, nodes: readonly string[] } | undefined
     for (;; await pause(clock, POLL_MS, this.options.signal)) {
       const placement = (await this.placement(name))?.value
-      if (placement?.id === id && placement.state === 'ready') return
+      if (placement?.id === id && placement.state === 'ready') return placement.adopted?.countedMs
       const adoption = adoptionOf(placement)
       const step = placement === undefined ? undefined : stepOf(placement)
       if (placement === undefined || step === undefined || (adoption ?? placement).id !== id) {

@@ -17,7 +17,7 @@ import type { BackupStore, NamespaceBackups } from '../../../backup/store/index.
 import type { AbortOptions } from '../../../base/async/signals.js'
 import type { KeyRing } from '../../../crypto/index.js'
 
-const ADOPT_OPTIONS = ['missingStayOff', 'maxLeaseWait', 'onProgress', 'signal']
+const ADOPT_OPTIONS = ['missingStayOff', 'maxLeaseWait', 'countTime', 'onProgress', 'signal']
 /** Maximum number of names that are restored at a time. */
 const AT_A_TIME = 24
 /** A restored group makes its first backup within this time after the operator's call, in ms. */
@@ -113,8 +113,7 @@ export class PoolRestorer {
         'its end. If the namespace stays without a leader, recover it with force (--force, or "force": true)')
     })
     if (begun === undefined) return await this.#awaitEarlier(adopter, name, options)
-    await this.#finish(adopter, begun, 0, options)
-    return { name, clusterId: begun.id }
+    return await this.#finish(adopter, begun, 0, options)
   }
 
   async cancelRestore (name: string, options: AbortOptions = {}): Promise<boolean> {
@@ -125,11 +124,12 @@ export class PoolRestorer {
     return await adopter.cancel(name)
   }
 
-  async #adopter ({ missingStayOff, maxLeaseWait, onProgress, signal }: PoolAdoptOptions): Promise<Adopter> {
+  async #adopter ({ missingStayOff, maxLeaseWait, countTime, onProgress, signal }: PoolAdoptOptions): Promise<Adopter> {
     if (onProgress !== undefined && typeof onProgress !== 'function') throw new InvalidArgumentError('onProgress must be a function')
     const adopter = await Adopter.create(this.init, {
       missingStayOff: checkBoolean(missingStayOff, false, 'missingStayOff'),
       maxLeaseWaitMs: maxLeaseWait === undefined ? undefined : checkDuration(maxLeaseWait, 0, 'maxLeaseWait', { min: 0, max: DAY_MS }),
+      countTime: checkBoolean(countTime, true, 'countTime'),
       needsNodes: true,
       signal
     })
@@ -188,7 +188,7 @@ export class PoolRestorer {
   async #complete (
     adopter: Adopter, begun: Begun, source: BackupSource, { header, pieces }: OpenedSource, options: PoolAdoptOptions
   ): Promise<PoolAdopted> {
-    const { name, id } = begun
+    const { name } = begun
     const origin = originOf(header)
     let bytes = 0
     const counted = async function * (): OpenedSource['pieces'] {
@@ -202,8 +202,7 @@ export class PoolRestorer {
       const settings = header.poolSettings === undefined ? undefined : checkSettings(header.poolSettings)
       await adopter.send(begun, counted(), { origin, settings }).catch((error: unknown) => { throw source.explain?.(error) ?? error })
     })
-    await this.#finish(adopter, begun, bytes, options)
-    return { name, clusterId: id, backup: origin }
+    return { ...await this.#finish(adopter, begun, bytes, options), backup: origin }
   }
 
   async #orAbandon<T> (adopter: Adopter, begun: Begun, { signal }: AbortOptions, work: () => Promise<T>): Promise<T> {
@@ -220,8 +219,7 @@ export class PoolRestorer {
   /** Waits for the group that an earlier call has adopted. */
   async #awaitEarlier (adopter: Adopter, name: string, options: PoolAdoptOptions): Promise<PoolAdopted> {
     const { id = '', adopted } = (await adopter.placement(name))?.value ?? {}
-    await this.#finish(adopter, { name, id }, 0, options)
-    return { name, clusterId: id, backup: adopted?.origin }
+    return { ...await this.#finish(adopter, { name, id }, 0, options), backup: adopted?.origin }
   }
 
   /** Until the new group has a backup, a restore of the pool would bring back the state from before this restore. */
@@ -233,9 +231,12 @@ export class PoolRestorer {
     return backedUp === undefined ? adopted : { ...adopted, backedUp }
   }
 
-  async #finish (adopter: Adopter, begun: Pick<Begun, 'name' | 'id'>, bytes: number, { onProgress }: PoolAdoptOptions): Promise<void> {
-    await adopter.finish(begun, bytes, (step, waitMs) => { onProgress?.({ name: begun.name, step, waitMs }) })
-    this.init.onAdopted?.(begun.name)
+  async #finish (
+    adopter: Adopter, { name, id }: Pick<Begun, 'name' | 'id'>, bytes: number, { onProgress }: PoolAdoptOptions
+  ): Promise<PoolAdopted> {
+    const countedMs = await adopter.finish({ name, id }, bytes, (step, waitMs) => { onProgress?.({ name, step, waitMs }) })
+    this.init.onAdopted?.(name)
+    return { name, clusterId: id, countedMs }
   }
 }
 

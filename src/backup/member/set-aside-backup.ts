@@ -1,16 +1,13 @@
-import { encodeBackup } from '../../backup/backup-file.js'
+import { encodeBackup } from '../backup-file.js'
 import { machineVersionOf } from '../../base/machine-version.js'
-import { StoreInUseError } from '../../errors.js'
-import { describeSnapshot } from '../../backup/member/describe-snapshot.js'
-import { openSetAside } from '../restore/set-aside-group.js'
-import { storedPages } from '../restore/stored-group.js'
+import { describeSnapshot } from './describe-snapshot.js'
+import { storedPages } from '../../recovery/restore/stored-group.js'
 import { ChunkTally, compressChunks, rechunk } from '../../storage/group/chunks.js'
-import { openExistingStore } from './node-identity.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-import type { BackupManifest } from '../../backup/backup-file.js'
+import type { BackupManifest } from '../backup-file.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { KvMachine } from '../../kv/index.js'
-import type { SetAsideGroup, SetAsideOptions } from '../restore/set-aside-group.js'
+import type { SetAsideGroup } from '../../recovery/restore/set-aside-group.js'
 import type { CompressedChunk } from '../../storage/group/chunks.js'
 import type { Entry } from '../../raft/types.js'
 
@@ -27,23 +24,6 @@ interface Contents {
   readonly manifest: BackupManifest
   readonly chunks: AsyncIterable<Uint8Array>
   readonly log?: AsyncIterable<Entry[]>
-}
-
-/**
- * Lets `use` read data that a stopped node has set aside.
- *
- * @throws StoreInUseError if the node is running; the errors of `openSetAside`
- */
-export async function withSetAside<T> (
-  dataDir: string, namespace: string, options: SetAsideOptions, use: (group: SetAsideGroup) => Promise<T>
-): Promise<T> {
-  await using node = await openExistingStore(dataDir, { signal: options.signal, keepFormat: true }).catch((error: unknown) => {
-    if (!(error instanceof StoreInUseError)) throw error
-    throw new StoreInUseError(`Cannot read the data that is set aside in ${dataDir} while its node runs: ` +
-      'stop that node, run this command again, and start the node', { cause: error })
-  })
-  await using group = await openSetAside(node.store, namespace, options)
-  return await use(group)
 }
 
 /** Returns a backup file of data that was set aside, as a stream. */
