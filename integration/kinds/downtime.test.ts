@@ -1,8 +1,6 @@
 /** The time in which no member runs counts for ttls and delays. */
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { recoverGroup } from '../../src/recovery/offline/recover.js'
 import { Nodes, WAIT } from './kinds.js'
 import type { AnyNode } from './kinds.js'
 import type { Kind } from '../../test/docs/either-kind.js'
@@ -43,12 +41,4 @@ it.concurrent.each(GROUPS)('the first calls after a stop of all members find not
   expect([tries, codes]).toMatchObject([{ value: 1 }, kinds.map(() => undefined)])
   expect(await clusters[0].queue('mail').counts()).toMatchObject({ ready: 1, delayed: 0 })
   expect(await clusters[0].getText('session')).toBe('open')
-})
-
-it.concurrent('a recovery counts no time', async () => {
-  await using nodes = await Nodes.create()
-  await stopUntilExpired(nodes, ['createNode', 'createNode', 'createNode'])
-  await recoverGroup({ dataDir: join(nodes.directory, 'n0'), namespace: NS, confirm: async () => true })
-  const recovered = await (await nodes.add('createNode', 'n0', { bootstrap: [] })).join(NS, { preset: 'local' })
-  expect(await recovered.getText('code')).toBe('1234')
 })

@@ -32,6 +32,16 @@ describe('a lease on the leader', () => {
     expect(group.clock.pending).toBe(0)
   })
 
+  it('is not extended once it has lost its ticket', async () => {
+    const group = Object.assign(leading(), { peer: 'p', keysPerLease: 1 })
+    const id = group.grant(1_000)
+    expect(await group.keeper.keepAlive([id])).toMatchObject([{ ttl: 1_000 }])
+    group.keysPerLease = 0
+    expect(await group.keeper.keepAlive([id])).toMatchObject([{ ttl: 0 }])
+    group.peer = undefined
+    expect(await group.keeper.keepAlive([id])).toMatchObject([{ ttl: 1_000 }])
+  })
+
   it('is extended from the time when a keep-alive arrived', async () => {
     const group = leading()
     const id = group.grant(1_000)

@@ -29,6 +29,8 @@ export class Leasing {
   perRevoke = Infinity
   confirm: () => Promise<void> = async () => {}
   keysPerLease = 0
+  /** Set if the leases are those of tickets. */
+  peer: string | undefined
   applyMs = 0
   readonly claims = new Map<number, string>()
   readonly #log: Entry[] = []
@@ -45,7 +47,7 @@ export class Leasing {
       state: {
         leases: () => this.leases,
         leaseKeyCount: () => this.keysPerLease,
-        leasePeer: () => undefined,
+        leasePeer: () => this.peer,
         leaseClaim: id => this.claims.get(id),
         observe: observer => { this.observers.add(observer); return () => { this.observers.delete(observer) } }
       },
