@@ -38,12 +38,13 @@ async function fill (kv: Client | Cluster): Promise<void> {
 
 /** Returns the hours that the keys of {@link fill} have left, and whether its item is ready. */
 async function stateOf (kv: Client | Cluster): Promise<object> {
-  const left = async (key: string): Promise<number | undefined> => await kv.get(key) && hours(await kv.timeToLive(key))
-  return { short: await left('short'), long: await left('long'), ready: (await kv.queue('mail').counts()).ready }
+  const { rows } = await kv.scan({ ttls: true })
+  const left = Object.fromEntries(rows.map(({ key, ttl }) => [Buffer.from(key).toString(), hours(ttl)]))
+  return { ...left, ready: (await kv.queue('mail').counts()).ready }
 }
 
 const AS_WRITTEN = { short: 1, long: 10, ready: 0 }
-const after = (passed: number): object => ({ short: undefined, long: 10 - passed, ready: 1 })
+const after = (passed: number): object => ({ long: 10 - passed, ready: 1 })
 
 async function open (name: string): Promise<Cluster> {
   return await (await nodes.add('createNode', name, { bootstrap: [] })).join(NS, { preset: 'local' }) as Cluster

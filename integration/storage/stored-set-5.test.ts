@@ -77,4 +77,10 @@ describe.concurrent(`the data of 13e678f`, () => {
     await expectQueueGoesOn(expect, host.timed)
     for (const cluster of [host.timed, host.limited]) expect(await cluster.verify()).toMatchObject({ ok: true })
   })
+
+  it('counts the time since its backup by default', async ({ expect }) => {
+    await using host = await openFixture(raftmesh, 'backup', true)
+    expect(await host.timed.get('soon')).toBeUndefined()
+    expect(await host.timed.queue('soon-delay').counts()).toMatchObject({ ready: 1, delayed: 0 })
+  })
 })

@@ -35,7 +35,9 @@ export async function joinAll (raftmesh: Raftmesh, node: RaftNode, mode: 'force'
 }
 
 export async function restoreAll (raftmesh: Raftmesh, data: string, dataDir: string): Promise<void> {
-  for (const name of NAMESPACES) await raftmesh.restoreGroup(createReadStream(backupPath(data, name)), { dataDir, namespace: `/raft/${name}` })
+  for (const name of NAMESPACES) {
+    await raftmesh.restoreGroup(createReadStream(backupPath(data, name)), { dataDir, namespace: `/raft/${name}`, countTime: false })
+  }
 }
 
 /** Runs a node on a temporary copy of a fixture in the folder `data`. It has not joined anything yet. */

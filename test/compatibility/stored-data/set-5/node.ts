@@ -29,11 +29,13 @@ export async function openPool ({ node }: Host, bootstrap: JoinOptions['bootstra
 }
 
 /** Runs a node on a temporary copy of a fixture. It never founds a group, so data that was not read cannot pass for an empty group. */
-export async function openFixture (raftmesh: Raftmesh, fixture: Fixture): Promise<Host & AsyncDisposable> {
+export async function openFixture (raftmesh: Raftmesh, fixture: Fixture, countTime = false): Promise<Host & AsyncDisposable> {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-stored-data-'))
   const dataDir = join(directory, 'node')
   if (fixture === 'backup') {
-    for (const name of NAMESPACES) await raftmesh.restoreGroup(createReadStream(join(DATA, `${name}.backup`)), { dataDir, namespace: `/raft/${name}` })
+    for (const name of NAMESPACES) {
+      await raftmesh.restoreGroup(createReadStream(join(DATA, `${name}.backup`)), { dataDir, namespace: `/raft/${name}`, countTime })
+    }
   } else await copyDirectory(join(DATA, fixture), dataDir)
   const host = await startHost(raftmesh, dataDir, { mode: 'join' })
   return {

@@ -37,7 +37,7 @@ async function restoreHost (raftmesh: Raftmesh, dataDir: string, place: string):
   const backups = raftmesh.openBackups(place)
   const newest = await backups.newest(JOBS)
   if (newest === undefined) throw new Error(`${place} has no backup of ${JOBS}`)
-  await raftmesh.restoreGroup(backups.read(newest), { dataDir, namespace: JOBS })
+  await raftmesh.restoreGroup(backups.read(newest), { dataDir, namespace: JOBS, countTime: false })
   const host = await startHost(raftmesh, { dataDir, place, founds: ['pool'] })
   await host.pool.ready()
   for (const result of await host.pool.restoreAll({ from: place })) if (result.outcome === 'failed') throw result.error
