@@ -5,9 +5,10 @@ import type { CommandContext, KvRow, TxnOp, View } from '../commands/kv-types.js
 
 /**
  * A ticket of a lock, a semaphore, an election or a double barrier ends only with its lease. Its holder watches only that lease, so it
- * would not notice any other end, and the next waiter would hold at the same time.
+ * would not notice any other end, and the next waiter would hold at the same time. A `p` at the end marks the note of a
+ * barrier's ticket.
  */
-const TICKET = /^\0(?:lock|sem|election|barrier\/all)\/[^\0]+\0.{8}$/s
+const TICKET = /^\0(?:lock|sem|election|barrier\/all)\/[^\0]+\0.{8}p?$/s
 const LEASE_BYTES = 8
 
 /** Returns the key of the ticket that belongs to a lease. */

@@ -33,7 +33,9 @@ describe('a lease on the leader', () => {
   })
 
   it('is not extended once it has lost its ticket', async () => {
-    const group = Object.assign(leading(), { peer: 'p', keysPerLease: 1 })
+    const group = leading()
+    group.peer = 'p'
+    group.keysPerLease = 1
     const id = group.grant(1_000)
     expect(await group.keeper.keepAlive([id])).toMatchObject([{ ttl: 1_000 }])
     group.keysPerLease = 0
