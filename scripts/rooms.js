@@ -41,7 +41,7 @@ export const layers = {
   },
   'requests/handle': {
     uses: ['wire', 'kv/commands', 'machine', 'kv', 'recipes', 'api', 'requests/protocol', 'access'],
-    rooms: ['kv-operations.ts', 'json', 'mirror', '.']
+    rooms: ['kv-operations.ts', 'write-targets.ts', 'json', 'mirror', '.']
   },
   'kv/leader': {},
   'kv/local': {},

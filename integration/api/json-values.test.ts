@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { MembershipError } from '../../src/index.js'
 import { testMesh } from '../../src/testing/index.js'
 import type { TestMesh } from '../../src/testing/index.js'
 
@@ -10,11 +9,10 @@ beforeAll(async () => { mesh = await testMesh({ nodes: 1 }) })
 afterAll(async () => { await mesh[Symbol.asyncDispose]() })
 
 describe('a JSON view', () => {
-  it.each([false, true])('keeps the expiry of a key in an update (in a group with an older member: %s)', async isOld => {
+  it('keeps the expiry of a key in an update', async () => {
     const client = await mesh.client()
     const ttl = async (): Promise<number | undefined> => (await client.scan({ key: 'k', ttls: true })).rows[0].ttl
     const txn = vi.spyOn(client, 'txn')
-    if (isOld) txn.mockRejectedValueOnce(new MembershipError('too old'))
     await client.set('k', '1', { ttl: HOUR })
     await client.json().update('k', () => 2)
     expect(await ttl()).toBeLessThanOrEqual(HOUR + 2)
@@ -22,7 +20,7 @@ describe('a JSON view', () => {
     expect(await ttl()).toBeGreaterThan(2 * HOUR)
     await client.set('k', '4')
     await client.json().update('k', () => 5)
-    expect([await client.getText('k'), await ttl(), txn.mock.calls.length]).toEqual(['5', undefined, isOld ? 4 : 3])
+    expect([await client.getText('k'), await ttl(), txn.mock.calls.length]).toEqual(['5', undefined, 3])
   })
 
   it('publishes no field that its schema drops', async () => {

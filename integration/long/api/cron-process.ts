@@ -65,6 +65,7 @@ const methods: CronMethods = {
   add: async job => { await cluster().cron.add(job) },
   subscribe: async ({ job, stopAt }) => {
     const cron = stopAt !== 'claim' ? cluster().cron : new Cron({
+      get order (): never { throw new Error('not for cron') },
       waitForItems: async () => { throw new Error('not for cron') },
       waitsOf: () => { throw new Error('not for cron') }, countTickets: () => { throw new Error('not for cron') },
       pagesOf: () => { throw new Error('not for cron') },

@@ -1,4 +1,6 @@
+import { raceSignal } from 'race-signal'
 import { ForeignClusterError, isError, LeaseNotFoundError, LockLostError, messageOf } from '../../errors.js'
+import { checkSignal } from '../../base/arguments.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
@@ -165,7 +167,11 @@ export async function endSoon (context: EndContext, what: string, ending: Promis
 export class HeldTicket implements Held {
   static { printAs(this, 'Lock', ['token'], ['name']) }
 
+  /** The writes that the handle has delayed since this position may rely on the ticket. */
+  readonly #heldSince: number
+
   constructor (private readonly context: RecipeContext, readonly name: string, protected readonly ticket: Ticket) {
+    this.#heldSince = context.order.position
     ticket.isHeld = true
     ticket.isSection = !ticket.isRole
   }
@@ -191,7 +197,15 @@ export class HeldTicket implements Held {
   get signal (): AbortSignal { return this.ticket.signal }
   fence (): Comparison { return this.ticket.fence() }
 
-  async release (options?: AbortOptions): Promise<void> { await this.ticket.leave(options) }
+  async release (options?: AbortOptions): Promise<void> { await this.#leave(options) }
 
-  async [Symbol.asyncDispose] (): Promise<void> { await disposeInTime(this.context, this.ticket.what, this.ticket.leave()) }
+  async [Symbol.asyncDispose] (): Promise<void> { await disposeInTime(this.context, this.ticket.what, this.#leave()) }
+
+  /** The next holder must find the writes of this one, also those that leave late. */
+  #leave (options?: AbortOptions): Promise<void> {
+    const written = this.context.order.since(this.#heldSince)
+    if (written === undefined) return this.ticket.leave(options)
+    checkSignal(options, 'release')
+    return raceSignal(written.then(async () => { await this.ticket.leave(options) }), options?.signal)
+  }
 }

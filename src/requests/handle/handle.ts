@@ -38,6 +38,8 @@ import { Queue } from '../../recipes/queue/queue.js'
 import { noteAcknowledgements } from '../../recipes/queue/queue-transaction.js'
 import { WatchStarts } from './watch-starts.js'
 import { KvWatch } from './watch.js'
+import { targetsOfCommand } from './write-targets.js'
+import { WriteOrder } from '../../recipes/shared/write-order.js'
 import type { KeptLeases, LeaseContext } from './lease.js'
 import type { MirrorHandle } from './mirror/mirror.js'
 import type { MirrorSource } from './mirror/mirror-feed.js'
@@ -356,6 +358,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       ...this.context,
       namespace: this.namespace,
       kv: this,
+      order: new WriteOrder(this.context),
       live: this.#live,
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
       pagesOf: options => KvHandle.pagesOf(this, options),
@@ -437,15 +440,25 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkPeer(options.peer)
   }
 
+  /** Proposes a command, after the earlier writes of its keys that leave late. */
+  #propose (what: string, bytes: Uint8Array, options: ProposeOptions | undefined, command: KvCommand): Promise<Proposed> {
+    if (this.#recipes?.order.isFree !== false) return this.propose(what, bytes, options, command)
+    return this.#inOrder(command, options, async () => await this.propose(what, bytes, options))
+  }
+
+  #inOrder<T> (command: KvCommand, options: AbortOptions | undefined, send: () => Promise<T>): Promise<T> {
+    return this.recipes.order.send(undefined, { targets: () => targetsOfCommand(command), signal: options?.signal, send })
+  }
+
   #write (what: string, command: KvCommand, options: WriteOptions | undefined): Promise<Written> {
     this.#checkPeer(options)
-    return this.propose(what, singleUse(encode(command)), options, command).then(writtenOf, rethrowFor(options))
+    return this.#propose(what, singleUse(encode(command)), options, command).then(writtenOf, rethrowFor(options))
   }
 
   async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
     this.#checkPeer(options)
     try {
-      return readTxn((await this.propose(what, encode(command), options, command)).result, command)
+      return readTxn((await this.#propose(what, encode(command), options, command)).result, command)
     } catch (error) {
       throw forCaller(withCounterKey(error, command), options)
     }
@@ -457,7 +470,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const bytes = encode(command)
     const send = (clusterId: string | undefined): Promise<Proposed> =>
       this.propose('txn', txnForGroup(bytes, holdings, clusterId), { ...options, clusterId })
-    const { result } = await sendToKnownGroup(this.#presentGroup, send, holdings).catch(rethrowFor(options))
+    const { result } = await this.#inOrder(command, options, () => sendToKnownGroup(this.#presentGroup, send, holdings))
+      .catch(rethrowFor(options))
     try {
       return readTxn(result, command)
     } catch (error) {

@@ -6,10 +6,12 @@ import { consume } from '../../../recipes/queue/queue-consumer.js'
 import { describeItem } from '../../../recipes/queue/queue-operations.js'
 import { MAX_TXN_OPS } from '../../../kv/commands/txn-codec.js'
 import { checkFunction, encodeList, whenReady } from './json-codec.js'
+import { queueTarget } from '../write-targets.js'
 import type { JsonCodec } from './json-codec.js'
 import type { AsJson, JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueItemStatus } from '../../../recipes/json-types.js'
 import type { AckOptions, ItemName, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../../recipes/shared/context.js'
+import type { Target } from '../../../recipes/shared/write-order.js'
 
 /** The properties of an item that `console.log` shows. */
 const PRINTED = ['sequence', 'id', 'key', 'value', 'attempts', 'errors', 'error']
@@ -30,7 +32,8 @@ export function encodeAck (ack: AckOptions<unknown> | undefined): AckOptions | u
 
 /** Returns the view of a queue in which items are JSON. */
 export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: JsonCodec<T>, queue: Queue): JsonQueue<T, Input, Result> {
-  const { name } = queue
+  const [{ name }, { order }] = [queue, context]
+  const targets = (): Target[] => [queueTarget(name)]
 
   const itemName = (sequence: number): string => `Item ${sequence} of queue ${name}`
 
@@ -101,12 +104,13 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     delete: queue.delete.bind(queue),
     settings: queue.settings.bind(queue),
     configure: queue.configure.bind(queue),
-    push: async (value, options) =>
-      await whenReady(codec.encode(value, `The item for queue ${name}`), ({ text }) => queue.push(text, options)),
+    push: async (value, options) => await order.send(codec.encode(value, `The item for queue ${name}`), {
+      targets, signal: options?.signal, send: ({ text }) => queue.push(text, options)
+    }),
     pushMany: async (items, options) => {
       if (!Array.isArray(items)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
       const encoded = encodeList(items, MAX_TXN_OPS, 'The list of pushMany', encodeItem)
-      return await whenReady(encoded, async own => await queue.pushMany(own, options))
+      return await order.send(encoded, { targets, signal: options?.signal, send: async own => await queue.pushMany(own, options) })
     },
     list: async (state, options) => await Promise.all((await queue.list(state, options)).map(async entry =>
       await codec.decodeField(entry, 'value', itemName(entry.sequence)))),

@@ -7,16 +7,19 @@ import { originOf } from './json-origins.js'
 import { encodeAck } from './json-queue.js'
 import { checkScan, encodeOperation, toRow } from './json-rows.js'
 import { toKey } from '../kv-operations.js'
+import { targetsOf } from '../write-targets.js'
 import { keepGroup } from '../../../recipes/shared/granting-group.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonComparison, JsonTxnOperation, JsonTxnOperationResult, JsonTxnResult } from '../../../recipes/json-types.js'
 import type { KeyValue, Txn, TxnOperationResult, WriteOptions } from '../../../recipes/key-value.js'
+import type { RecipeContext } from '../../../recipes/shared/context.js'
 
 const LISTS = ['compare', 'then', 'else'] as const
 
 /** Runs a transaction whose values are JSON. It converts the values, and leaves all other fields and their checks to the handle. */
 export async function transactJson<T> (
-  kv: KeyValue, codec: JsonCodec<T>, txn: Partial<Record<typeof LISTS[number], unknown>>, options: WriteOptions | undefined
+  { kv, order }: RecipeContext, codec: JsonCodec<T>, txn: Partial<Record<typeof LISTS[number], unknown>>,
+  options: WriteOptions | undefined
 ): Promise<JsonTxnResult<T>> {
   checkOptions(txn ?? null, LISTS, 'a transaction')
   checkConditions(txn, ['compare'], 'a transaction')
@@ -33,8 +36,11 @@ export async function transactJson<T> (
       return encodeComparison(codec, own, what)
     })
   }))
-  const result = await whenReady(encoded, async ([compare, then, otherwise]) =>
-    await kv.txn({ compare, then, else: otherwise } as Txn, options))
+  const result = await order.send(encoded, {
+    targets: () => targetsOf(LISTS.flatMap(name => txn[name] ?? [])),
+    signal: options?.signal,
+    send: async ([compare, then, otherwise]) => await kv.txn({ compare, then, else: otherwise } as Txn, options)
+  })
   return { ...result, results: await Promise.all(result.results.map(async one => await decodeResult(codec, one))) }
 }
 

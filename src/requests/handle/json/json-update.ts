@@ -1,18 +1,17 @@
-import { raceSignal } from 'race-signal'
 import { checkInteger, checkOptions } from '../../../base/arguments.js'
 import { backoffMs } from '../../../base/async/backoff.js'
-import { LinkedSignal, pause } from '../../../base/async/signals.js'
+import { pause } from '../../../base/async/signals.js'
 import { forCaller } from '../../../base/caller-stack.js'
-import { ConflictError, MembershipError } from '../../../errors.js'
+import { isTransient } from '../../../base/failures.js'
+import { ConflictError } from '../../../errors.js'
 import { showKey } from '../../../api/validate.js'
 import { checkFunction } from './json-codec.js'
 import { Reservation } from './reservation.js'
-import { UpdateTurn } from './update-turn.js'
 import { checkLease } from '../kv-operations.js'
-import { RecentRefusals } from '../../../recipes/shared/newer-command.js'
+import { inTurn } from '../../../recipes/shared/write-order.js'
 import type { Encoded, JsonCodec } from './json-codec.js'
 import type { JsonUpdateOptions } from '../../../recipes/json-types.js'
-import type { ReadOptions, Row, SetOptions, TxnResult } from '../../../recipes/key-value.js'
+import type { Row } from '../../../recipes/key-value.js'
 import type { RecipeContext } from '../../../recipes/shared/context.js'
 
 const DEFAULT_ATTEMPTS = 50
@@ -20,10 +19,10 @@ const MAX_ATTEMPTS = 10_000
 const CONTENTION = { minMs: 8, maxMs: 500 }
 /** Pauses while another update has reserved the key. The last winner begins with the longest, or near callers would keep winning. */
 const RESERVED = { minMs: 8, maxMs: 250 }
-
-type Lifetime = Pick<SetOptions, 'ttl' | 'lease'> & { keepTtl?: true }
-
-const keepTtlRefusals = new RecentRefusals()
+/** Limits of the time for which an attempt reserves its key, in ms. Between them, it gets twice the time that the last one has needed. */
+const KEPT_MS = { least: 250, most: 10_000 }
+/** Last attempt that may reserve its key for longer. That does not help against plain writes. */
+const PATIENT_ATTEMPTS = 3
 
 /**
  * Changes a value by compare-and-set; see `JsonKeyValue.update`.
@@ -36,7 +35,7 @@ export async function updateJson<T> (
 ): Promise<T> {
   checkFunction(change, 'The second argument of update')
   checkOptions(options, ['maxAttempts', 'lease', 'ttl', 'forward', 'peer', 'signal'], 'the options of update')
-  const { clock, random } = context
+  const { kv, clock, random } = context
   const { signal, forward, peer, ttl } = options
   const maxAttempts = checkInteger(options.maxAttempts ?? DEFAULT_ATTEMPTS, 1, MAX_ATTEMPTS, 'maxAttempts')
   const lease = options.lease === undefined ? undefined : checkLease(options.lease)
@@ -46,56 +45,50 @@ export async function updateJson<T> (
     const { value, encode } = await codec.edit(row.value, `The value of ${showKey(key)}`, whatNew, key)
     return await encode(await change(value))
   }
-  using linked = new LinkedSignal([signal, context.signal])
-  using turn = new UpdateTurn(context, key, linked.signal)
-  using reservation = new Reservation(context, key, { signal, forward, peer })
-  try {
-    for (let losses = 0; ; losses++) {
-      const keptMs = await turn.begin({ signal })
+  using call = context.order.addUpdate(key, signal)
+  const read = async (): Promise<Row | undefined> => {
+    const askedAt = clock.now()
+    try {
+      return (await kv.read(key, { signal, peer })).row
+    } catch (error) {
+      // If each waiting update tried again by itself, a thousand would take hours to fail.
+      const isShared = isTransient(error) && signal?.aborted !== true && peer === undefined
+      for (const later of isShared ? call.waiting() : []) if (later.isUpdate && later.calledAt <= askedAt) later.refuse(error)
+      throw error
+    }
+  }
+  const attempt = async (): Promise<T> => {
+    using reservation = new Reservation(context, key, { signal, forward, peer }, call.signal)
+    for (let losses = 0, attempts = 0, neededMs = 0; ; losses++) {
       const askedAt = clock.now()
+      const keptMs = Math.max(KEPT_MS.least, attempts >= PATIENT_ATTEMPTS ? 0 : Math.min(2 * neededMs, KEPT_MS.most))
       const reserved = reservation.isWanted ? await reservation.take(keptMs) : undefined
       if (reserved === 'busy') {
-        turn.pass()
         // The request counts towards the pause, so that a distant caller asks as often as a near one.
         const ms = backoffMs(reservation.hasWonBefore ? Infinity : losses, RESERVED, random)
-        await pause(clock, Math.max(0, askedAt + ms - clock.now()), linked.signal)
+        await pause(clock, Math.max(0, askedAt + ms - clock.now()), call.signal)
         continue
       }
-      const row = reserved === undefined ? await turn.read({ signal, peer }) : reserved.row
-      linked.signal.throwIfAborted()
-      const { text, value } = await turn.compute(raceSignal(compute(row), linked.signal))
-      const write = async (lifetime: Lifetime): Promise<TxnResult> => await reservation.write(
-        // Not the version: it begins at 1 again when the key is deleted and created anew.
-        { key, modRevision: row?.modRevision ?? 0 }, { type: 'set', key, value: text, ...lifetime }, turn.attempts === maxAttempts)
+      const row = reserved === undefined ? await read() : reserved.row
+      call.signal.throwIfAborted()
+      const { text, value } = await call.runProgram(compute(row))
       const isKept = row !== undefined && ttl === undefined && lease === undefined
-      const { succeeded } = await (isKept ? keepLifetime(context, row, { signal, peer }, write) : write({ ttl, lease }))
-      turn.end()
-      if (succeeded) return value
-      if (turn.attempts === maxAttempts) {
+      const lifetime = !isKept ? { ttl, lease } : row.lease === 0 ? { keepTtl: true } : { lease: row.lease }
+      const isLast = ++attempts === maxAttempts
+      const unchanged = { key, modRevision: row?.modRevision ?? 0 }
+      if ((await reservation.write(unchanged, { type: 'set', key, value: text, ...lifetime }, isLast)).succeeded) return value
+      if (isLast) {
         throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +
           'nothing was written; try again later, or raise maxAttempts')
       }
-      await pause(clock, backoffMs(losses, CONTENTION, random), linked.signal)
+      neededMs = clock.now() - askedAt
+      await pause(clock, backoffMs(losses, CONTENTION, random), call.signal)
     }
+  }
+  try {
+    return await call.whenFirst(async () => await inTurn(attempt))
   } catch (error) {
     // The errors of requests have the caller's line already, and those of the callback stay as they are.
-    throw error === linked.signal.reason ? forCaller(error, options) : error
+    throw error === call.signal.reason ? forCaller(error, options) : error
   }
-}
-
-/** Writes a key so that it keeps its lease or its expiry. In a group that cannot keep an expiry, the key gets the time that it has left. */
-async function keepLifetime (
-  context: RecipeContext, { key, lease }: Row, options: ReadOptions, write: (lifetime: Lifetime) => Promise<TxnResult>
-): Promise<TxnResult> {
-  if (lease !== 0) return await write({ lease })
-  if (!keepTtlRefusals.has(context)) {
-    try {
-      return await write({ keepTtl: true })
-    } catch (error) {
-      if (!(error instanceof MembershipError)) throw error
-      keepTtlRefusals.add(context)
-    }
-  }
-  const { rows } = await context.kv.scan({ ...options, key, keysOnly: true, ttls: true })
-  return await write({ ttl: rows.at(0)?.ttl })
 }

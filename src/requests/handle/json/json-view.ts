@@ -4,7 +4,7 @@ import { describe } from '../../../base/arguments.js'
 import { TaskLimit } from '../../../scheduling/task-limit.js'
 import { InvalidArgumentError } from '../../../errors.js'
 import { MAX_BATCH_OPERATIONS } from '../../../base/size-limits.js'
-import { encodeList, JsonCodec, whenReady } from './json-codec.js'
+import { encodeList, JsonCodec } from './json-codec.js'
 import { jsonCron } from './json-cron.js'
 import { mirroredJson } from './json-mirror.js'
 import { withOrigin } from './json-origins.js'
@@ -13,6 +13,7 @@ import { checkScan, encodeOperation, toRow, valueOf, withKeyFields } from './jso
 import { transactJson } from './json-txn.js'
 import { updateJson } from './json-update.js'
 import { toKey } from '../kv-operations.js'
+import { targetsOf } from '../write-targets.js'
 import type {
   JsonBatchOperation, JsonLiveEvent, JsonLiveSubscription, JsonRow, JsonView, JsonWatch, JsonWatchEvent, StandardSchema
 } from '../../../recipes/json-types.js'
@@ -26,7 +27,7 @@ export function jsonView<T, Input> (
   context: RecipeContext, recipes: Pick<Recipes, 'queue' | 'cron'>, schema: StandardSchema<Input, T> | undefined,
   openMirror: (options: MirrorOptions | undefined, prepare: PrepareValue<T>) => Promise<Mirror<T>>
 ): JsonView<T, Input> {
-  const { kv } = context
+  const { kv, order } = context
   const codec = new JsonCodec(schema)
   return withSummary<JsonView<T, Input>>('JsonView', [], {
     delete: kv.delete.bind(kv),
@@ -35,7 +36,9 @@ export function jsonView<T, Input> (
     keys: kv.keys.bind(kv),
     set: async (key, value, options) => {
       const own = toKey(key)
-      return await whenReady(codec.encode(value, valueOf(own), own), ({ text }) => kv.set(own, text, options))
+      return await order.send(codec.encode(value, valueOf(own), own), {
+        targets: () => [own], signal: options?.signal, send: ({ text }) => kv.set(own, text, options)
+      })
     },
     get: async (key, options) => {
       const own = toKey(key)
@@ -50,9 +53,11 @@ export function jsonView<T, Input> (
     batch: async (operations, options) => {
       if (!Array.isArray(operations)) throw new InvalidArgumentError(`batch needs an array of operations, got ${describe(operations)}`)
       const encode = (operation: JsonBatchOperation<unknown>): BatchOperation | Promise<BatchOperation> => encodeOperation(codec, operation)
-      return await whenReady(encodeList(operations, MAX_BATCH_OPERATIONS, 'The batch', encode), async own => await kv.batch(own, options))
+      return await order.send(encodeList(operations, MAX_BATCH_OPERATIONS, 'The batch', encode), {
+        targets: () => targetsOf(operations), signal: options?.signal, send: async own => await kv.batch(own, options)
+      })
     },
-    txn: async (txn, options) => await transactJson(kv, codec, txn, options),
+    txn: async (txn, options) => await transactJson(context, codec, txn, options),
     scan: async options => {
       const page = await kv.scan(checkScan(options))
       return { ...page, rows: await Promise.all(page.rows.map(async row => await toRow(codec, row))) }
@@ -60,8 +65,9 @@ export function jsonView<T, Input> (
     rows: options => toRows(codec, kv.rows(checkScan(options))),
     watch: async options => new ParsedWatch(codec, await kv.watch(options)),
     mirror: async options => await openMirror(options, mirroredJson(codec)).catch(rethrowFor(options)),
-    publish: async (topic, data, options) =>
-      await whenReady(codec.encode(data, `The message for topic "${topic}"`), async ({ text }) => await kv.publish(topic, text, options)),
+    publish: async (topic, data, options) => await order.send(codec.encode(data, `The message for topic "${topic}"`), {
+      targets: () => [`topic ${topic}`], signal: options?.signal, send: async ({ text }) => await kv.publish(topic, text, options)
+    }),
     subscribe: async (topic, options) => new ParsedSubscription(codec, await kv.subscribe(topic, options)),
     queue: (...args) => withOrigin(jsonQueue(context, codec, recipes.queue(...args)), { namespace: kv.namespace, name: args[0], codec }),
     cron: jsonCron(codec, recipes.cron)

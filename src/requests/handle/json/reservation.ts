@@ -1,7 +1,6 @@
 import { byteString, concatAll } from '../../../base/bytes.js'
-import { messageOf, NotAuthorizedError, QuotaExceededError, RaftMeshError, TooLargeError } from '../../../errors.js'
+import { messageOf, QuotaExceededError, RaftMeshError, TooLargeError } from '../../../errors.js'
 import { RESERVATION_ROWS } from '../../../kv/commands/kv-types.js'
-import { RecentRefusals } from '../../../recipes/shared/newer-command.js'
 import type { Comparison, Row, TxnOperation, TxnResult, WriteOptions } from '../../../recipes/key-value.js'
 import type { RecipeContext } from '../../../recipes/shared/context.js'
 
@@ -14,8 +13,6 @@ const CONTENDED_MS = 1_000
 interface ContendedWrite { readonly revision: number, readonly keptMs: number }
 
 const contended = new WeakMap<RecipeContext['kv'], Map<string, ContendedWrite>>()
-/** A member of 0.7.0 does not know that the rights to a key cover its reservation. */
-const refusals = new RecentRefusals()
 
 /**
  * Makes the updates of other handles wait for one that has lost an attempt. Otherwise the caller nearest to the leader always wins.
@@ -31,15 +28,18 @@ export class Reservation implements Disposable {
   readonly #name: string
   readonly #earlier: ContendedWrite | undefined
   #hasLost = false
-  #isUsable: boolean
+  #isUsable = true
   /** Set while this update has the reservation. */
   #keptMs: number | undefined
   #busySince: number | undefined
 
-  constructor (private readonly context: RecipeContext, private readonly key: Uint8Array, private readonly options: WriteOptions) {
+  /** @param refusal - aborts when the update must not write any more */
+  constructor (
+    private readonly context: RecipeContext, private readonly key: Uint8Array, private readonly options: WriteOptions,
+    private readonly refusal: AbortSignal
+  ) {
     this.#row = concatAll([RESERVATION_ROWS, key])
     this.#name = byteString(key)
-    this.#isUsable = !refusals.has(context)
     this.#earlier = contended.get(context.kv)?.get(this.#name)
     contended.get(context.kv)?.delete(this.#name)
   }
@@ -79,8 +79,10 @@ export class Reservation implements Disposable {
   async write (unchanged: Comparison, set: TxnOperation, isLast: boolean): Promise<TxnResult> {
     const [{ kv }, keptMs] = [this.context, this.#keptMs]
     const release: TxnOperation[] = keptMs === undefined ? [] : [{ type: 'delete', key: this.#row }]
-    const send = async (...more: Comparison[]): Promise<TxnResult> =>
-      await kv.txn({ compare: [unchanged, ...more], then: [set, ...release], else: release }, this.options)
+    const send = async (...more: Comparison[]): Promise<TxnResult> => {
+      this.refusal.throwIfAborted()
+      return await kv.txn({ compare: [unchanged, ...more], then: [set, ...release], else: release }, this.options)
+    }
     const result = await (keptMs === undefined && this.#isUsable && !isLast ? this.#unlessReserved(send) : send())
     this.#keptMs = undefined
     const isAlone = unchanged.modRevision === this.#earlier?.revision
@@ -101,12 +103,9 @@ export class Reservation implements Disposable {
       return await send({ key: this.#row, exists: false })
     } catch (error) {
       // The name of the row is longer than the key, so it may exceed `limits.key`.
-      const mayBeTooLong = error instanceof TooLargeError && !(error instanceof QuotaExceededError)
-      if (!mayBeTooLong && !(error instanceof NotAuthorizedError)) throw error
+      if (!(error instanceof TooLargeError) || error instanceof QuotaExceededError) throw error
       this.#isUsable = false
-      const result = await send()
-      if (!mayBeTooLong) refusals.add(this.context)
-      return result
+      return await send()
     }
   }
 

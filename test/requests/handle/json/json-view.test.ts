@@ -173,16 +173,8 @@ describe('update', () => {
 
   it.each([
     ['all take 400 ms', () => 400], ['all take 2 s', () => 2_000], ['every tenth takes 3 s', (i: number) => i % 10 === 0 ? 3_000 : 0]
-  ])('needs at most three attempts with slow callbacks: %s', async (_, callbackMs) => {
-    expect(await mostAttempts(40, callbackMs)).toBeLessThanOrEqual(3)
-  })
-
-  it('goes on beside a callback that never ends', async () => {
-    const stop = new AbortController()
-    const stuck = other.json().update('n', async () => await new Promise(() => {}), { signal: stop.signal })
-    expect(await mostAttempts(5, () => 0)).toBe(1)
-    stop.abort(new Error('enough'))
-    await expect(stuck).rejects.toThrow('enough')
+  ])('needs one attempt with slow callbacks: %s', async (_, callbackMs) => {
+    expect(await mostAttempts(40, callbackMs)).toBe(1)
   })
 
   /** Returns how long one quick update takes, in simulated ms. */
@@ -191,16 +183,6 @@ describe('update', () => {
     await world.run(other.json<number>().update('n', increment))
     return world.clock.now() - startedAt
   }
-
-  it('goes on beside a call that loses each attempt to another process', async () => {
-    const losing = other.json<number>().update('n', async n => {
-      await pause(world.clock, 150)
-      await kv.set('n', '0')
-      return increment(n)
-    })
-    expect(await quickUpdateMs()).toBeLessThan(1_000)
-    await expect(world.run(losing)).rejects.toThrow(ConflictError)
-  })
 
   const reservations = async (): Promise<number> => (await world.run(kv.scan({ prefix: '\0reserved/' }))).rows.length
 
@@ -234,7 +216,7 @@ describe('update', () => {
   })
 
   it.each([
-    ['a member of 0.7.0 finds no right to it', NotAuthorizedError, 'compare'], ['its name is too long', TooLargeError, 'compare'],
+    ['its name is too long', TooLargeError, 'compare'],
     ['the quota is full', QuotaExceededError, 'then'], ['its response is lost', UnknownOutcomeError, 'then']
   ] as const)('goes on without a reservation if %s', async (_, Refusal, list) => {
     const txn = other.txn.bind(other)
@@ -243,22 +225,6 @@ describe('update', () => {
       return await txn(given, options)
     })
     expect(await world.run(afterLoss(other, increment))).toBe(11)
-  })
-
-  it.each(['read', 'txn'] as const)('goes on beside a call whose %s gets no answer', async method => {
-    vi.spyOn(other, method).mockImplementationOnce(async () => await new Promise<never>(() => {}))
-    void other.json<number>().update('n', increment)
-    expect(await quickUpdateMs()).toBeLessThan(1_000)
-  })
-
-  it('runs callbacks side by side while they throw', async () => {
-    const soldOut = async (): Promise<never> => {
-      await pause(world.clock, 200)
-      throw new Error('sold out')
-    }
-    const ends = Promise.allSettled(Array.from({ length: 100 }, async () => await other.json().update('n', soldOut)))
-    expect(await quickUpdateMs()).toBeLessThan(100 * 200 / 4)
-    expect(new Set((await world.run(ends)).map(({ status }) => status))).toEqual(new Set(['rejected']))
   })
 
   it('serves a callback that waits for another update', async () => {

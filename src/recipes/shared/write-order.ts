@@ -1,0 +1,254 @@
+/**
+ * Keeps the order of one handle's writes to a key, although some of them leave late: an update reads first, and the check of a schema
+ * may be asynchronous. A later write of that key waits for them, and so does the release of a lock.
+ *
+ * An earlier call may itself depend on the one that waits, as when its function needs the lock. So each wait lasts one request timeout.
+ * Then the earlier call is refused.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { raceSignal } from 'race-signal'
+import { whenAborted } from '../../base/async/signals.js'
+import { byteString } from '../../base/bytes.js'
+import { forCaller } from '../../base/caller-stack.js'
+import { isPromise } from '../../base/realms.js'
+import { ConflictError } from '../../errors.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { KeySpan } from '../../machine/types.js'
+
+/** A key, a range of keys, or a name for something else that has an order, such as a queue. */
+export type Target = Uint8Array | KeySpan | string
+
+export interface OrderContext { readonly clock: Clock, readonly requestMs: number, readonly signal: AbortSignal }
+
+export interface OrderedWrite<Input, Result> {
+  /** Is called only if the write may have to wait. */
+  readonly targets: () => readonly Target[]
+  readonly signal: AbortSignal | undefined
+  /** Must hand the write to the handle before its first wait. */
+  readonly send: (input: Input) => Promise<Result>
+}
+
+/** Sorts after each `byteString`, so that no range of keys has a name. */
+const NAMES = '\u0100'
+
+/** Marks the calls that are part of another one, such as those in the function of an update. They wait for nothing. */
+const enclosing = new AsyncLocalStorage<{ isRunning: boolean }>()
+
+const isNested = (): boolean => enclosing.getStore()?.isRunning === true
+
+/** Runs the steps of a call whose turn has come. */
+export async function inTurn<T> (steps: () => Promise<T>): Promise<T> {
+  const scope = { isRunning: true }
+  try {
+    return await enclosing.run(scope, steps)
+  } finally {
+    scope.isRunning = false
+  }
+}
+
+interface Range { readonly from: string, readonly to: string }
+interface Footprint { readonly keys: readonly string[], readonly ranges: readonly Range[] }
+
+export class WriteOrder {
+  /** The calls that have not ended, and the ended ones that follow such a call. */
+  readonly #calls = new Map<PendingCall, Footprint & { readonly position: number }>()
+  readonly #lastOf = new Map<string, PendingCall>()
+  readonly #rangesOf = new Map<PendingCall, readonly Range[]>()
+  #position = 0
+
+  constructor (private readonly context: OrderContext) {}
+
+  /** Whether a write can leave at once, whatever its keys. */
+  get isFree (): boolean { return this.#calls.size === 0 || isNested() }
+
+  /** Grows with each call that leaves late. */
+  get position (): number { return this.#position }
+
+  /** Sends a write when its input is ready, and the earlier writes of its targets have left. If that is so now, it waits for nothing. */
+  send<Input, Result> (input: Input | Promise<Input>, write: OrderedWrite<Input, Result>): Promise<Result> {
+    if (!isPromise(input) && this.isFree) return write.send(input)
+    // The call may be refused before it looks at its input.
+    if (isPromise(input)) input.catch(() => {})
+    const footprint = footprintOf(write.targets())
+    const earlier = this.#earlier(footprint)
+    if (!isPromise(input) && earlier.size === 0) return write.send(input)
+    return sendInTurn(this.#add(footprint, earlier, write.signal), input, write)
+  }
+
+  /** Adds an update. Later writes of its key wait until the result is disposed. */
+  addUpdate (key: Uint8Array, signal: AbortSignal | undefined): PendingCall {
+    const footprint = footprintOf([key])
+    return Object.assign(this.#add(footprint, this.#earlier(footprint), signal), { isUpdate: true })
+  }
+
+  /** Resolves when the writes that were called since `position` have left or were refused. Returns undefined if there are none. */
+  since (position: number): Promise<void> | undefined {
+    if (this.isFree) return undefined
+    const earlier = new Set(this.#calls.entries().filter(([, call]) => call.position >= position).map(([call]) => call))
+    if (earlier.size === 0) return undefined
+    const call = new PendingCall(this.context, earlier, [], () => {})
+    return sendInTurn(call, undefined, { signal: undefined, send: async () => {} })
+  }
+
+  #earlier ({ keys, ranges }: Footprint): Set<PendingCall> {
+    const found = new Set(keys.flatMap(key => this.#lastOf.get(key) ?? []))
+    const covers = (all: readonly Range[], key: string): boolean => all.some(({ from, to }) => from <= key && key < to)
+    if (ranges.length > 0) for (const [key, call] of this.#lastOf) if (covers(ranges, key)) found.add(call)
+    for (const [call, others] of this.#rangesOf) {
+      const overlaps = ranges.some(one => others.some(other => one.from < other.to && other.from < one.to))
+      if (overlaps || keys.some(key => covers(others, key))) found.add(call)
+    }
+    return found
+  }
+
+  #add (footprint: Footprint, earlier: Set<PendingCall>, signal: AbortSignal | undefined): PendingCall {
+    signal?.throwIfAborted()
+    this.context.signal.throwIfAborted()
+    const call: PendingCall = new PendingCall(this.context, earlier, [signal, this.context.signal], () => {
+      this.#calls.delete(call)
+      this.#rangesOf.delete(call)
+      for (const key of footprint.keys) if (this.#lastOf.get(key) === call) this.#lastOf.delete(key)
+    })
+    this.#calls.set(call, { ...footprint, position: this.#position++ })
+    if (footprint.ranges.length > 0) this.#rangesOf.set(call, footprint.ranges)
+    for (const key of footprint.keys) this.#lastOf.set(key, call)
+    return call
+  }
+}
+
+function footprintOf (targets: readonly Target[]): Footprint {
+  const [keys, ranges] = [[] as string[], [] as Range[]]
+  for (const target of targets) {
+    if (typeof target === 'string') keys.push(NAMES + target)
+    else if ('from' in target) ranges.push({ from: byteString(target.from), to: target.to === undefined ? NAMES : byteString(target.to) })
+    else keys.push(byteString(target))
+  }
+  return { keys, ranges }
+}
+
+async function sendInTurn<Input, Result> (
+  pending: PendingCall, input: Input | Promise<Input>, write: Omit<OrderedWrite<Input, Result>, 'targets'>
+): Promise<Result> {
+  using call = pending
+  call.limitWait()
+  try {
+    const ready = isPromise(input) ? await call.runProgram(input) : input
+    return await call.whenFirst(() => {
+      const sent = inTurn(async () => await write.send(ready))
+      call.end()
+      return sent
+    })
+  } catch (error) {
+    throw error === call.signal.reason ? forCaller(error, write) : error
+  }
+}
+
+/** The calls that may go on, because the last call before them has ended. A list, because a recursion would overflow the stack. */
+const unblocked = new Set<PendingCall>()
+
+/** A call that has not left yet. It stays in the order until it has ended, and all earlier ones have. */
+export class PendingCall implements Disposable {
+  isUpdate = false
+  readonly calledAt: number
+  readonly #later: PendingCall[] = []
+  readonly #refusal = new AbortController()
+  readonly #isNested = isNested()
+  readonly #unlisten: ReadonlyArray<() => void>
+  #start: (() => void) | undefined
+  #timer: Timer | undefined
+  #isInProgram = false
+  #hasEnded = false
+
+  constructor (
+    private readonly context: OrderContext, private readonly earlier: Set<PendingCall>,
+    signals: ReadonlyArray<AbortSignal | undefined>, private readonly onGone: () => void
+  ) {
+    this.calledAt = context.clock.now()
+    for (const call of earlier) call.#later.push(this)
+    // An aborted call is not ended here, because one signal may abort many, and the next one must not leave meanwhile.
+    this.#unlisten = signals.map(signal => whenAborted(signal, () => { this.#refusal.abort(signal?.reason) }))
+  }
+
+  /** Aborts when the call must not write any more. */
+  get signal (): AbortSignal { return this.#refusal.signal }
+
+  /** Calls `start` in the same step in which the last earlier call ends, so that no new write can pass this one. */
+  async whenFirst<T> (start: () => Promise<T>): Promise<T> {
+    this.signal.throwIfAborted()
+    if (this.earlier.size === 0 || this.#isNested) return await start()
+    return await new Promise((resolve, reject) => {
+      const unlisten = whenAborted(this.signal, () => { reject(this.signal.reason) })
+      this.#start = () => {
+        unlisten()
+        if (!this.signal.aborted) resolve(start())
+      }
+    })
+  }
+
+  /** Refuses the earlier updates and checks that are left after one timeout. Updates set no such limit, so that a burst of them ends. */
+  limitWait (): void {
+    if (this.earlier.size === 0 || this.#isNested) return
+    this.#timer = this.context.clock.setTimer(this.context.requestMs, () => {
+      const all = new Set(this.earlier)
+      for (const call of all) for (const other of call.earlier) all.add(other)
+      for (const call of all) if (call.isUpdate || call.#isInProgram) call.refuse(this.#tooSlow())
+    })
+  }
+
+  /** Waits for a function or a schema of the program. Refuses the call if that keeps a later one waiting for one timeout. */
+  async runProgram<T> (result: Promise<T>): Promise<T> {
+    const { clock, requestMs } = this.context
+    const check = (): void => {
+      const leftMs = (this.waiting().next().value?.calledAt ?? clock.now()) + requestMs - clock.now()
+      if (leftMs > 0) timer = clock.setTimer(leftMs, check)
+      else this.refuse(this.#tooSlow())
+    }
+    let timer = clock.setTimer(requestMs, check)
+    this.#isInProgram = true
+    try {
+      return await raceSignal(result, this.signal)
+    } finally {
+      timer.cancel()
+      this.#isInProgram = false
+    }
+  }
+
+  /** Iterates over the calls that wait for this one, the nearest first. */
+  * waiting (): Generator<PendingCall, undefined> {
+    const all = new Set(this.#later)
+    for (const call of all) {
+      if (!call.#hasEnded && !call.#isNested) yield call
+      for (const other of call.#later) all.add(other)
+    }
+  }
+
+  refuse (error: unknown): void {
+    this.#refusal.abort(error)
+    this.end()
+  }
+
+  end (): void {
+    if (this.#hasEnded) return
+    this.#hasEnded = true
+    this.#timer?.cancel()
+    for (const unlisten of this.#unlisten) unlisten()
+    if (this.earlier.size > 0 || unblocked.add(this).size > 1) return
+    for (const call of unblocked) {
+      if (!call.#hasEnded) call.#start?.()
+      if (call.#hasEnded) call.#leave()
+      unblocked.delete(call)
+    }
+  }
+
+  [Symbol.dispose] (): void { this.end() }
+
+  #leave (): void {
+    this.onGone()
+    for (const call of this.#later) if (call.earlier.delete(this) && call.earlier.size === 0) unblocked.add(call)
+  }
+
+  #tooSlow (): ConflictError {
+    return new ConflictError('This call was refused, because a later write of the same key or the release of a lock has waited ' +
+      `${this.context.requestMs} ms for it: nothing was written. Await it before the next call, or raise timeouts.request`)
+  }
+}
