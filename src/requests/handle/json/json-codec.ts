@@ -1,16 +1,15 @@
 import { isDeepStrictEqual } from 'node:util'
 import { describe, quote } from '../../../base/arguments.js'
 import { checkLength, checkListBytes, leastBytes } from '../../../base/list-limits.js'
-import { isDate, isPromise } from '../../../base/realms.js'
+import { copyData, isDate, isPromise } from '../../../base/realms.js'
 import { InvalidArgumentError, InvalidValueError, messageOf, programCause, withKey } from '../../../errors.js'
 import { formatJson, formatWithDates, parseJson } from '../../../base/json.js'
 import { textOfKey } from '../kv-operations.js'
-import { isSame, leavesOf, partAt } from './schema-values.js'
-import { StoredForm } from './stored-form.js'
-import { ValueEdit } from './value-edit.js'
-import { ValueOrigins } from './value-origins.js'
+import { fieldOf, isObject, pathTo } from './schema-values.js'
+import { StoredForm, toJson } from './stored-form.js'
+import { OTHER_VALUE, ValueEdit } from './value-edit.js'
 import { listFirst } from '../../../base/list-first.js'
-import type { Refuse } from './value-origins.js'
+import type { Refuse } from './value-edit.js'
 import type { Path } from './schema-values.js'
 import type { Output, Trials } from './stored-form.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../../recipes/json-types.js'
@@ -63,34 +62,37 @@ export class JsonCodec<T> {
       throw new InvalidValueError(`${whatNew} cannot be stored at ${showPath(path)}, because ${problem}: nothing was written; ${advice}`)
     }
     return await namingKey(key, async () => {
-      const stored = parseJson(bytes, what)
-      const form = await this.#formOf(JSON.stringify(stored), what)
-      const dropped = await this.#run(form.settle())
-      const originsFor = (output: unknown): ValueOrigins => new ValueOrigins(stored, dropped, form.input, output, refuse)
-      const isPlain = dropped.unread.length + dropped.ignored.length === 0 && isDeepStrictEqual(form.input, form.output)
-      const known = isPlain ? undefined : originsFor(form.output)
+      const form = await this.#formOf(JSON.stringify(parseJson(bytes, what)), what)
+      await this.#run(form.settle())
+      const edit = form.dropped.length === 0 && isDeepStrictEqual(form.input, form.output) ? undefined : new ValueEdit(form, refuse)
       const encode = async (next: unknown): Promise<Encoded<T>> => {
-        const whole = isPlain ? await this.encode(next, whatNew) : undefined
-        if (whole !== undefined && isSame(whole.value, next)) return whole
-        return await this.#encodeChange(known ?? originsFor(form.input), next, whatNew, refuse)
+        const whole = edit === undefined ? await this.encode(next, whatNew) : undefined
+        if (whole !== undefined && isDeepStrictEqual(whole.value, next)) return whole
+        return await this.#encodeChange(edit ?? new ValueEdit(new StoredForm(form.input, form.input), refuse), next, whatNew, refuse)
       }
-      return { value: form.output as T, encode: async (next: unknown) => await namingKey(key, async () => await encode(next)) }
+      const value = (edit === undefined ? form.output : edit.value) as T
+      return { value, encode: async (next: unknown) => await namingKey(key, async () => await encode(next)) }
     })
   }
 
   /** Tries the stored value with the changes, and then the returned value itself, which a schema that migrates needs. */
-  async #encodeChange (origins: ValueOrigins, next: unknown, what: string, refuse: Refuse): Promise<Encoded<T>> {
-    origins.trace(next)
+  async #encodeChange (edit: ValueEdit, next: unknown, what: string, refuse: Refuse): Promise<Encoded<T>> {
     const attempt = async (isRewrite: boolean): Promise<Encoded<T> & { isWhole: boolean }> => {
-      const edit = new ValueEdit(origins, isRewrite, refuse)
-      const encoded = await this.encode(edit.merge(next), what)
+      const draft = edit.draft(next, isRewrite)
+      const encoded = await this.encode(draft.input, what)
       const form = new StoredForm(JSON.parse(encoded.text), encoded.value)
-      const { isWhole } = await this.#run(edit.verify(next, form))
-      const text = JSON.stringify(edit.restore(JSON.parse(encoded.text)))
-      if (text === encoded.text) return { ...encoded, isWhole }
-      const { value } = await this.#check(JSON.parse(text), what)
-      if (!(await this.#run(form.gives(value)))) refuse([], 'stored data that the schema has hidden would show in it')
-      return { text, value, isWhole }
+      const readOf = async (input: unknown): Promise<Output | undefined> => {
+        const output = await this.#try(toJson(input))
+        return await this.#run(form.gives(output)) ? output : undefined
+      }
+      const { changed, second, isWhole } = edit.compare(draft, form)
+      // The schema may normalize a value, as trimming does. That is harmless if a second pass changes nothing more.
+      if (changed.length > 0 && await readOf(second) === undefined) refuse(changed[0], OTHER_VALUE)
+      const stored = edit.restore(draft.input, form.input)
+      const text = JSON.stringify(stored)
+      const read = text === encoded.text ? encoded : await readOf(stored)
+      if (read === undefined) return refuse(undefined, 'stored data that the schema has hidden would show in it')
+      return { text, value: read.value as T, isWhole }
     }
     const [merged] = await Promise.allSettled([attempt(false)])
     if (merged.status === 'fulfilled' && merged.value.isWhole) return merged.value
@@ -101,10 +103,11 @@ export class JsonCodec<T> {
   }
 
   #encodeInput (input: unknown, what: string): Encoded<unknown> | Promise<Encoded<unknown>> {
-    let dates: Path[] | undefined
-    const text = formatWithDates(input, what, () => { dates ??= leavesOf(input).filter(([, leaf]) => isDate(leaf)).map(([path]) => path) })
+    let hasDates = false
+    const text = formatWithDates(input, what, () => { hasDates = true })
+    const given = hasDates ? copyData(input) : undefined
     return whenReady(this.#formOf(text, what), form =>
-      form.isUnchanged && dates === undefined ? { text, value: form.output } : this.#run(fix(form, dates ?? [], what)))
+      form.isUnchanged && given === undefined ? { text, value: form.output } : this.#run(fix(form, given, what)))
   }
 
   async decode (bytes: Uint8Array, what: string, key?: Uint8Array): Promise<T> {
@@ -173,20 +176,34 @@ export class JsonCodec<T> {
   }
 }
 
-function * fix (form: StoredForm, dates: readonly Path[], what: string): Trials<Encoded<unknown>> {
-  const dateAt = (path: Path): Date => new Date(partAt(form.input, path) as string)
-  if (dates.length > 0 && !(yield * form.isSameWith(dates, dateAt))) {
+/** @param given - the caller's value, if it has dates */
+function * fix (form: StoredForm, given: unknown, what: string): Trials<Encoded<unknown>> {
+  const dates: Path[] = []
+  /** Returns the input with each Date that the output does not show in its place. */
+  const withDates = (input: unknown, own: unknown, output: unknown, path: Path): unknown => {
+    if (isDate(own) && !(isDate(output) && output.getTime() === own.getTime()) && dates.push(path) > 0) return own
+    if (!isObject(input)) return input
+    const parts = Object.entries(input)
+      .map(([name, part]) => [name, withDates(part, fieldOf(own, name), fieldOf(output, name), pathTo(path, name))])
+    return Array.isArray(input) ? parts.map(([, part]) => part) : Object.fromEntries(parts)
+  }
+  const dated = given === undefined ? undefined : withDates(form.input, given, form.output, undefined)
+  if (dates.length > 0 && !(yield * form.gives(yield dated))) {
     throw new InvalidValueError(`${what} cannot be written as JSON: ${showPath(dates[0])} is an instance of Date, and the schema ` +
       'does not read its text as that Date. Give it as text, or use z.coerce.date()')
   }
   yield * form.settle()
   const unfixed = yield * form.findUnfixed()
   if (unfixed === undefined) return { text: JSON.stringify(form.input), value: form.output }
-  throw new InvalidValueError(`${what} would be different at each read, because the schema makes ${showPath(unfixed)} anew and ` +
+  throw new InvalidValueError(`${what} would be different at each read, because the schema makes ${showPath(unfixed.path)} anew and ` +
     'does not accept that as input: give the field in the value, or use a default without a transform. For a Date, use z.coerce.date()')
 }
 
-const showPath = (path: Path): string => path.length === 0 ? 'the whole value' : quote(path.join('.'))
+function showPath (path: Path): string {
+  const names: string[] = []
+  for (let at = path; at !== undefined; at = at.outer) names.push(at.name)
+  return names.length === 0 ? 'the whole value' : quote(names.reverse().join('.'))
+}
 
 /** Runs a conversion, and gives its error the key. Returns a promise only if the conversion does. */
 function namingKey<R> (key: Uint8Array | undefined, convert: () => R | Promise<R>): R | Promise<R> {

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { z as z3 } from 'zod/v3'
 import { InvalidValueError } from '../../../../src/errors.js'
@@ -96,9 +96,18 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       expect(await written(z.object({ gone: z.number().optional() }).transform(() => ({ at: Date.now() })), {})).toEqual({})
     })
 
+    it('stores a default, whatever its date, and takes a date that the schema computes', async () => {
+      const at = z.number().default(() => Date.now() + 1e12).transform(ms => new Date(ms))
+      expect(await written(z.object({ at }), {})).toEqual({ at: expect.any(Number) })
+      const inDays = (days: number): Date => new Date(Date.now() + days * 86_400_000)
+      expect(await written(named.strict().transform(row => ({ ...row, due: inDays(7) })), { name: 'a' })).toEqual({ name: 'a' })
+      expect(await written(z.object({ due: z.number().default(7).transform(inDays) }), {})).toEqual({})
+    })
+
     it('takes a Date only if it reads as that Date', async () => {
       const at = new Date(0)
       expect(await written(z.object({ at: z.coerce.date() }), { at })).toEqual({ at: at.toJSON() })
+      expect(await written(z.object({ at: name.transform(text => new Date(text)) }), { at })).toEqual({ at: at.toJSON() })
       expect(await written(z.coerce.date(), at)).toBe(at.toJSON())
       for (const field of [name, z.unknown(), z.date()]) await expect(written(z.object({ at: field }), { at })).rejects.toThrow(InvalidValueError)
     })
@@ -110,7 +119,6 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
 
     it.each<[string, Schema]>([
       ['behind a transform', z.object({ id: id.transform(id => `user-${id}`) })], ['that is renamed', z.object({ key: id }).transform(({ key }) => ({ id: key }))],
-      ['that is a time in another form', z.object({ id: z.number().default(() => Math.floor(Date.now() / 60_000)).transform(n => new Date(60_000 * n)) })],
       ['that JSON has no form for', z.object({ id: z.date().default(() => new Date()) })]
     ])('refuses a changing default %s', async (_, schema) => {
       await expect(written(schema, {})).rejects.toThrow(/^The value of "k" would be different at each read, because the schema makes "id" anew/)
@@ -149,6 +157,10 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
     const current = z.object({ v: z.literal(2), price: z.number(), note: name.optional() })
     const migrated = z.union([current, z.object({ v: z.literal(1), price: cents }).transform(row => ({ ...row, v: 2 }))])
     const caught = z.object({ role: z.enum(['guest', 'admin']).catch('guest') })
+    const shape = z.discriminatedUnion('kind', [
+      z.object({ kind: z.literal('dot') }), z.object({ kind: z.literal('square'), side: z.number() }), z.object({ kind: z.literal('any'), side: z.number().optional() })
+    ])
+    const tags = z.array(name).transform(all => [...new Set(all.map(tag => tag.toLowerCase()))])
     const raise: Change = row => ({ ...row, price: row.price + 1 })
     const promote: Change = all => { all[0].role = 'admin'; return all }
     async function updated (schema: Schema, before: unknown, change: Change): Promise<unknown> {
@@ -164,7 +176,7 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       ['nothing', cents, 4, price => price, 4],
       ['a field to an input of another type', z.object({ at: name.transform(text => new Date(text)) }), { at: '2030' }, () => ({ at: '2031' }), { at: '2031' }],
       ['a field that the schema trims', priced.extend({ name: name.trim() }), a, line => ({ ...line, name: ' c ' }), { ...a, name: ' c ' }],
-      ['a date', dated, { at: 5, x: 1 }, () => ({ at: new Date(0) }), { at: new Date(0).toJSON(), x: 1 }],
+      ['a date', dated, { at: 5, x: 1 }, row => ({ ...row, at: new Date(0) }), { at: new Date(0).toJSON(), x: 1 }],
       ['a date in place', dated, { at: 5 }, row => { row.at.setTime(0); return row }, { at: new Date(0).toJSON() }],
       ['a value that a union migrates', migrated, { v: 1, price: 2, x: 1 }, raise, { v: 2, price: 201, x: 1 }],
       ['a value that a preprocess migrates', z.preprocess((old: Value) => old.v === 1 ? { ...old, v: 2, price: 100 * old.price } : old, current),
@@ -177,7 +189,6 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       ['a list that the schema sorts by a new element', users.transform(all => all.toSorted((x, y) => y.name.localeCompare(x.name))), [bob, ann],
         all => [...all, eve], [bob, ann, eve]],
       ['copies of the elements', users, [ann, bob], all => all.map((one: object) => ({ ...one, role: 'x' })), [{ ...ann, role: 'x' }, { ...bob, role: 'x' }]],
-      ['the order of copies', users, [ann, bob], all => structuredClone(all).reverse(), [bob, ann]],
       ['the places of copies', z.record(name, user), { a: ann, b: bob }, all => ({ a: { ...all.b }, b: { ...all.a } }), { a: bob, b: ann }],
       ['the list of a copy', z.object({ todo: z.array(priced), done: z.array(priced) }), { todo: [a, b], done: [] },
         ({ todo }) => ({ todo: todo.slice(1), done: [{ ...todo[0] }] }), { todo: [b], done: [a] }],
@@ -185,24 +196,45 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
         ({ todo }) => ({ todo: [], done: [{ ...todo[0], active: false }] }), { todo: [], done: [{ ...ann, active: false }] }],
       ['the numbers of the remaining elements', ranked, [{ id: 1, at: 0, x: 1 }, { id: 2, at: 1, x: 2 }],
         all => all.slice(1).map((one: object, at: number) => ({ ...one, at })), [{ id: 2, at: 0, x: 2 }]],
-      ['an element to one with another id', ranked, [{ id: 1, at: 0, x: 1 }], () => [{ id: 2, at: 0 }], [{ id: 2, at: 0 }]],
       ['an element without hidden data to another', users, [eve], () => [{ ...eve, name: 'c' }], [{ ...eve, name: 'c' }]],
       ['no field that the schema drops', priced, a, line => ({ ...line, password, x: 1 }), a],
-      ['an optional field to none', z.object({ name: name.optional() }), a, () => ({}), { price: 1, x: 'of a' }],
+      ['an optional field to none', z.object({ name: name.optional() }), a, ({ name: _, ...rest }) => rest, { price: 1, x: 'of a' }],
       ['a field beside a date', z.object({ name, at: z.coerce.date() }), { name: 'a', at: 5 }, row => ({ ...row, name: 'c' }), { name: 'c', at: 5 }],
       ['a field beside a URL', z.object({ name, at: name.transform(url => new URL(url)) }), { name: 'a', at: 'a:b' }, row => ({ ...row, name: 'c' }), { name: 'c', at: 'a:b' }],
       ['a field of an instance', named.transform(({ name }) => new User(name)), a, user => Object.assign(user, { name: 'c' }), { ...a, name: 'c' }],
       ['a field beside renamed ones', renamed, { first_name: 'a', x: 1 }, user => ({ ...user, age: 3 }), { first_name: 'a', age: 3, x: 1 }],
-      ['all renamed fields to a new input', renamed, { first_name: 'a', nick: 'b', x: 1 }, () => ({ first_name: 'c' }), { first_name: 'c', age: 0, x: 1 }],
+      ['all renamed fields to a new input', renamed, { first_name: 'a', nick: 'b' }, () => ({ first_name: 'c' }), { first_name: 'c', age: 0 }],
       ['the source of a computed field', totalled, { price: 4 }, line => ({ ...line, count: 2 }), { price: 4, count: 2 }],
       ['the place of an object', z.record(name, priced), { a, b }, all => ({ c: all.a, a: all.b }), { c: a, a: b }],
       ['the order of elements', z.array(priced), [a, b], all => all.reverse(), [b, a]],
       ['the first element to none', z.array(priced), [a, b], all => all.slice(1), [b]],
       ['the list by a new element', users, [ann, bob], all => [eve, ...all], [eve, ann, bob]],
       ['a list of transformed numbers', z.array(cents), [1, 100], all => all.toReversed(), [100, 1]],
+      ['a list by a copy', z.array(priced), [a], all => [...all, { ...all[0], name: 'c' }], [a, { ...a, name: 'c' }]],
+      ['the name in a copy', sorted, [b, a], all => [{ ...all[0], name: 'c' }, all[1]], [{ ...a, name: 'c' }, b]],
+      ['the oldest element to none, and adds one', users, [ann, bob], all => [...all.slice(1), eve], [bob, eve]],
+      ['an object to a new one, and moves the old one', z.record(name, named), { a }, all => ({ a: { name: 'c' }, b: all.a }), { a: { name: 'c' }, b: a }],
+      ['two objects to one', z.record(name, named), { a, b: { name: 'b', y: 1 } }, all => ({ c: { ...all.a, ...all.b } }), { c: { ...a, name: 'b', y: 1 } }],
+      ['a frozen object', z.object({ owner: named.readonly() }).readonly(), { owner: a }, ({ owner }) => ({ owner: { ...owner, name: 'c' } }), { owner: { ...a, name: 'c' } }],
+      ['a variant to another', shape, { kind: 'square', side: 2, x: 1 }, row => ({ ...row, kind: 'dot' }), { kind: 'dot', x: 1 }],
+      ['a list by a repeat', tags, ['a'], all => [...all, 'a'], ['a', 'a']],
+      ['a repeated element to none', tags, ['a', 'A', 'a', 'b'], all => all.slice(1), ['b']],
+      ['a field beside a reversed list', z.object({ name, all: z.array(z.number()).transform(all => all.toReversed()) }), { name: 'a', all: [1, 2] },
+        row => ({ ...row, name: 'c' }), { name: 'c', all: [1, 2] }],
       ['a sorted list', z.array(z.number()).transform(all => all.toSorted()), [3, 1, 2], all => [...all.slice(0, 2), 0], [1, 2, 0]]
     ])('changes %s, and keeps the rest', async (_, schema, before, change, expected) => {
       expect(await updated(schema, before, change)).toStrictEqual(expected)
+    })
+
+    it.each<[string, Schema, unknown, Change]>([
+      ['the whole value', named, a, () => ({ name: 'a' })],
+      ['an element with another id', ranked, [{ id: 1, at: 0, x: 1 }], () => [{ id: 2, at: 0 }]],
+      ['an element with the same id', ranked, [{ id: 1, at: 0 }, { id: 2, at: 0, x: 1 }], ([one]) => [one, { id: 2, at: 1 }]],
+      ['a deep copy', users, [ann, bob], all => structuredClone(all)],
+      ['an object with a field that a transform hides', user.transform(({ name, role }) => ({ name, role })), eve, () => ({ ...eve, name: 'c' })]
+    ])('names the spread and set if a new object replaces %s', async (_, schema, before, change) => {
+      await expect(updated(schema, before, change)).rejects.toThrow(/a new object takes the place .* spread, .* with set$/)
+      expect(await stored()).toEqual(before)
     })
 
     it('stores the default that its function has seen', async () => {
@@ -216,7 +248,6 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
       ['a computed field', totalled, { price: 4 }, line => ({ ...line, total: 1 })],
       ['a number that would be transformed again', priced, a, raise],
       ['such a number that was 0', priced, { name: 'a', price: 0 }, raise],
-      ['a list by such a number', z.array(priced), [a], all => [...all, { ...all[0], name: 'c' }]],
       ['a renamed field that was missing', renamed, { first_name: 'a' }, user => ({ ...user, nickName: 'b' })],
       ['an element to one that may be its copy', users, [ann, bob], all => { all.pop(); all.push(eve); return all }],
       ['an element to one that may be its changed copy', users, [ann, bob], all => [all[0], { name: 'eve', role: 'guest', active: false }]],
@@ -228,12 +259,31 @@ describe.each([['zod 4', z], ['zod 3', z3 as unknown as typeof z]])('with %s', (
         { s: { a: 'y', n: 5, more: 1 } }, row => { row.s.n++; return row }],
       ['a list that is a fallback', z.array(z.literal('a')).catch([]), ['a', 'b'], all => [...all, 'a']],
       ['a filtered list of transformed numbers', z.array(cents).transform(all => all.filter(n => n > 0)), [0, 1], all => [...all, 2]],
-      ['the name in a copy', sorted, [b, a], all => [{ ...all[0], name: 'c' }, all[1]]],
-      ['an element whose origin is unclear', z.array(priced), [a, b], all => [{ ...all[1], name: 'c' }]]
+      ['a list by a new object with such a number', z.array(priced), [a], all => [...all, { name: 'c', price: 5 }]],
+      ['a list that each read reverses', z.array(z.number()).transform(all => all.toReversed()), [1, 2], all => [...all, 3]],
+      ['a variant to one that would show a hidden field', shape, { kind: 'dot', side: 9 }, row => ({ ...row, kind: 'any' })]
     ])('refuses to change %s', async (_, schema, before, change) => {
       await expect(updated(schema, before, change)).rejects.toMatchObject({ name: 'InvalidValueError', key: 'k' })
       expect(await stored()).toEqual(before)
     })
+  })
+})
+
+describe('the work for a value with a schema', () => {
+  const tree: Schema = z.lazy(() => z.object({ n: z.number().default(0), tag: z.string().trim(), kids: z.array(tree as never) }))
+  const leaf = (): object => ({ tag: ' a ', x: 1, kids: [] })
+  const deep = (size: number): object => size === 0 ? leaf() : { ...leaf(), kids: [deep(size - 1)] }
+  const wide = (size: number): object => ({ ...leaf(), kids: Array.from({ length: size }, leaf) })
+
+  it.each([['depth', deep], ['size', wide]])('needs no more runs of the schema with its %s', async (_, make) => {
+    const runsFor = async (size: number): Promise<number> => {
+      const validate = vi.fn(tree['~standard'].validate)
+      await world.run(kv.json().set('k', make(size)))
+      await world.run(kv.json<Value>({ '~standard': { version: 1, validate } }).update('k', root => ({ ...root, n: 1 })))
+      expect(JSON.stringify(await stored()).split('"x":1')).toHaveLength(size + 2)
+      return validate.mock.calls.length
+    }
+    expect(await runsFor(300)).toBe(await runsFor(150))
   })
 })
 
