@@ -570,6 +570,18 @@ tests:
           - { labels: '{alertname="RaftQueueDeadLetters", job="shop", namespace="/a", queue="q"}', value: 1 }
       - { eval_time: 24m, expr: *firing, exp_samples: [] }
 
+  - name: RaftQueueKeyHeld outlasts a crash of the leader
+    interval: 30s
+    input_series:
+      - { series: 'raft_queue_held_keys{job="shop", instance="a", namespace="/a", queue="q"}', values: 1x31 stale }
+      - { series: 'raft_queue_held_keys{job="shop", instance="b", namespace="/a", queue="q"}', values: _x34 1x7 0x9 }
+    promql_expr_test:
+      - eval_time: 17m30s
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="RaftQueueKeyHeld", job="shop", namespace="/a", queue="q"}', value: 1 }
+      - { eval_time: 24m, expr: *firing, exp_samples: [] }
+
   - name: RaftBackupOverdue outlasts a crash of the leader
     interval: 30s
     input_series:

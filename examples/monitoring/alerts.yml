@@ -54,7 +54,7 @@ groups:
               "metric", "$1", "__name__", "raft_(.+)")
             or label_replace({__name__=~"raft_(backup_(overdue|failing)|pool_(up|lacking|backups_behind)|lock_held_seconds)"},
               "metric", "$1", "__name__", "raft_(.+)")
-            or label_replace({__name__=~"raft_(queue_(items|paused|.+_seconds)|cron_(jobs_ahead|expiries|overdue_seconds|oldest_run_seconds))"},
+            or label_replace({__name__=~"raft_(queue_(items|paused|held_keys|.+_seconds)|cron_(jobs_ahead|expiries|overdue_seconds|oldest_run_seconds))"},
               "metric", "$1", "__name__", "raft_(.+)")
           )
 
@@ -322,6 +322,14 @@ groups:
         annotations:
           summary: The queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }} has {{ $value }} dead letters
           description: The dashboard shows their errors. Remove the cause, and then retry or delete them.
+
+      - alert: RaftQueueKeyHeld
+        expr: max without (metric) (last_over_time(raft:max{metric="queue_held_keys"}[2m])) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Dead letters hold {{ $value }} keys of the queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }}
+          description: No later item with such a key is handled. Remove the cause, and then retry or delete the dead letters.
 
       - alert: RaftBackupOverdue
         expr: max without (metric) (max_over_time(raft:max{metric=~"backup_overdue|backup_failing"}[2m])) == 1

@@ -86,7 +86,7 @@ export function withoutFutureLeases (command: KvCommand, revision: number): KvCo
  */
 export function leasesGivenUp (command: KvCommand): readonly number[] | undefined {
   if (command.type === 'revoke') return command.leases.length === 1 && !command.expired ? command.leases : undefined
-  if (command.type === 'queue-release') return command.delay === undefined ? [command.lease] : undefined
+  if (command.type === 'queue-release') return (command.delay ?? 0) === 0 ? [command.lease] : undefined
   if (command.type !== 'session') return undefined
   const inner = leasesGivenUp(decodeKvCommand(command.command))
   return inner === undefined ? undefined : [command.lease, ...inner]

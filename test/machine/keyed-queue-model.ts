@@ -2,7 +2,8 @@ import type { ItemTable } from '../../src/kv/commands/queue-codec.js'
 
 export interface KeyedItem {
   readonly key: string | undefined
-  readonly priority: number
+  readonly hadPendingId: boolean
+  priority: number
   pendingId: string | undefined
   /** Time before which the item is not ready, or 0. */
   due: number
@@ -17,14 +18,16 @@ export class KeyedQueueModel {
   readonly items = new Map<number, KeyedItem>()
   next = 1
 
-  constructor (readonly maxAttempts: number, readonly maxLength: number) {}
+  constructor (readonly maxAttempts: number, readonly maxLength: number, readonly hasSet16: boolean) {}
 
   at (sequence: number): KeyedItem { return this.items.get(sequence) as KeyedItem }
 
   isBlocked (sequence: number): boolean {
     const { key, isDead } = this.at(sequence)
-    return key !== undefined && !isDead && [...this.items].find(([, item]) => item.key === key && !item.isDead)?.[0] !== sequence
+    return key !== undefined && !isDead && [...this.items].find(([, item]) => item.key === key && this.holdsKey(item))?.[0] !== sequence
   }
+
+  holdsKey ({ key, isDead, hadPendingId }: KeyedItem): boolean { return key !== undefined && (!isDead || (this.hasSet16 && !hadPendingId)) }
 
   in (table: ItemTable): number[] {
     return [...this.items].filter(([sequence, { isDead, lease, due }]) => {
@@ -35,9 +38,12 @@ export class KeyedQueueModel {
   /** Returns undefined if the queue is full. */
   push (item: Pick<KeyedItem, 'key' | 'pendingId' | 'priority' | 'due'>): { sequence: number, fresh: boolean } | undefined {
     const known = [...this.items].find(([, { pendingId }]) => pendingId !== undefined && pendingId === item.pendingId)
+    if (known !== undefined && this.hasSet16) {
+      Object.assign(known[1], { priority: Math.max(known[1].priority, item.priority), due: Math.min(known[1].due, item.due) })
+    }
     if (known !== undefined) return { sequence: known[0], fresh: false }
     if (this.items.size >= this.maxLength) return undefined
-    this.items.set(this.next, { ...item, lease: 0, attempts: 0, isDead: false })
+    this.items.set(this.next, { ...item, hadPendingId: item.pendingId !== undefined, lease: 0, attempts: 0, isDead: false })
     return { sequence: this.next++, fresh: true }
   }
 
@@ -54,7 +60,7 @@ export class KeyedQueueModel {
 
   retry (sequence: number): void {
     const item = this.at(sequence)
-    this.items.delete(sequence)
+    if (!this.holdsKey(item)) this.items.delete(sequence)
     this.items.set(sequence, { ...item, isDead: false, attempts: 0 })
   }
 

@@ -32,7 +32,7 @@ export class QueueModel {
       }
       case 'queue-discard': {
         const dead = this.where((item, sequence) => item.state === 'dead' && command.items.includes(sequence))
-        for (const [sequence] of dead) this.finish(sequence)
+        for (const [sequence] of dead) this.finish(sequence, false)
         this.forget()
         return { ok: true, type: 'counted', revision, count: dead.length }
       }
@@ -73,10 +73,10 @@ export class QueueModel {
     return { ok: true, type: 'pushed', revision, sequence, fresh: true }
   }
 
-  private finish (sequence: number): void {
+  private finish (sequence: number, isDone = true): void {
     const { id } = this.items.get(sequence) ?? {}
     this.items.delete(sequence)
-    if (id !== undefined && this.ids.delete(String(id)) && this.settings.dedupe > 0) this.ids.set(String(id), sequence)
+    if (id !== undefined && this.ids.delete(String(id)) && isDone && this.settings.dedupe > 0) this.ids.set(String(id), sequence)
   }
 
   /** Keeps the ids of all items, and at least `dedupe` others. */

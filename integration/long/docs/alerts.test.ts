@@ -205,6 +205,16 @@ const situations: Record<string, () => Promise<void>> = {
     await expect.poll(alerts, wait).toEqual([])
   },
 
+  RaftQueueKeyHeld: async () => {
+    const queue = (await (await openPools('/raft/banks'))[0].open('one')).queue('events')
+    await queue.push('opened', { key: 'account' })
+    await (await queue.pop())[0].fail(new Error('an outage'), { final: true })
+    await expect.poll(alerts, wait).toContain('RaftQueueKeyHeld /raft/banks/one events')
+    await queue.deadLetters.redrive()
+    await expect.poll(alerts, wait).not.toContain('RaftQueueKeyHeld /raft/banks/one events')
+    await queue.delete()
+  },
+
   RaftMemberFarBehind: async () => {
     let release = (): void => {}
     const released = new Promise<void>(resolve => { release = resolve })

@@ -21,7 +21,7 @@ const NAMED_LOCK_MS = 60_000
 /** The series that the alert rules read. Every queue and job has them while they are above 0. */
 const FOR_ALERTS = new Set([
   'raft_queue_items dead', 'raft_queue_paused', 'raft_queue_oldest_ready_seconds', 'raft_queue_oldest_taken_seconds',
-  'raft_queue_unattended_seconds', 'raft_cron_overdue_seconds', 'raft_cron_oldest_run_seconds', 'raft_cron_expiries'
+  'raft_queue_unattended_seconds', 'raft_queue_held_keys', 'raft_cron_overdue_seconds', 'raft_cron_oldest_run_seconds', 'raft_cron_expiries'
 ])
 
 interface Labelled<T> { readonly labels: Readonly<Record<string, string>>, readonly reading: T }
@@ -33,6 +33,7 @@ type Definition<T> = readonly [
 
 const ofQueue: ReadonlyArray<Definition<QueueReading>> = [
   ['raft_queue_items', 'Number of items in each state', queue => queue.items, 'state'],
+  ['raft_queue_held_keys', 'Number of dead letters that hold their keys', queue => queue.heldKeys],
   ['raft_queue_paused', '1 if the queue is paused, otherwise 0', queue => Number(queue.isPaused)],
   ['raft_queue_oldest_ready_seconds', 'How long the oldest item at the front has been ready', queue => queue.oldestReadyMs / 1_000],
   ['raft_queue_oldest_taken_seconds', 'How long the oldest taken item has been held', queue => queue.oldestTakenMs / 1_000],

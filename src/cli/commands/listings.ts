@@ -64,9 +64,14 @@ const listing = <Entry> ({ kind, heads, read, cells, warning, advice }: Listing<
   return 0
 }
 
-export function unattendedWarning (name: string, { unattendedFor }: QueueCounts): string | undefined {
-  if (unattendedFor === undefined) return undefined
-  return `The queue ${name} is unattended: nobody has taken its ready items for ${Math.round(unattendedFor / 1_000)} s. Start a consumer`
+export function queueWarning (name: string, { unattendedFor, heldKeys }: QueueCounts): string | undefined {
+  const unattended = unattendedFor === undefined
+    ? []
+    : [`The queue ${name} is unattended: nobody has taken its ready items for ${Math.round(unattendedFor / 1_000)} s. Start a consumer`]
+  const held = heldKeys === undefined
+    ? []
+    : [`Dead letters hold ${heldKeys} of the keys of queue ${name}, so later items with those keys wait. Retry or discard them`]
+  return [...unattended, ...held].join('. ') || undefined
 }
 
 export const listQueues = listing({
@@ -74,7 +79,7 @@ export const listQueues = listing({
   heads: ['NAME', 'READY', 'DELAYED', 'TAKEN', 'DEAD', 'STATE'],
   read: async (client, name, signal) => ({ name, ...await client.queue(name).counts({ signal }) }),
   cells: ({ name, ready, delayed, taken, dead, paused }) => [name, ready, delayed, taken, dead, paused ? 'paused' : 'active'],
-  warning: counts => unattendedWarning(counts.name, counts)
+  warning: counts => queueWarning(counts.name, counts)
 })
 
 /** The list says how to free a lock if one is held for more ms than this. */

@@ -19,7 +19,7 @@ import { unsetOptions } from '../unset-options.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import { unattendedWarning } from './listings.js'
+import { queueWarning } from './listings.js'
 import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { MemberSource } from '../node-names.js'
@@ -82,14 +82,15 @@ export async function listItems (
     throw new UsageError('--newest works only with the state done, and without --after', parsed.command)
   }
   if (wanted === 'done') {
-    const done = await client.queue(name).finished.list({ ...page, newest })
+    const done = await client.queue(name).finished.list({ ...page, newest, before: undefined })
     const ifKeyed = (cell: string): string[] => done.some(({ key }) => key !== undefined) ? [cell] : []
     const rows = done.map(item =>
       [String(item.sequence), item.id ?? '', ...ifKeyed(item.key ?? ''), String(item.attempts), item.holder ?? '', resultText(item)])
     if (json) output.out(toJson(done.map(statusJson)))
     else if (done.length > 0) printLines(output, table([['ITEM', 'ID', ...ifKeyed('KEY'), 'ATTEMPTS', 'HOLDER', 'RESULT'], ...rows]))
     await nameHolders(client, done, { signal, output, json })
-    if (!newest) await noteMore(client, parsed, 'done', done, { signal, output, json })
+    if (newest) await noteUnlisted(client, name, 'done', done.length, { signal, output, json })
+    else await noteMore(client, parsed, 'done', done, { signal, output, json })
     return 0
   }
   const items = await client.queue(name).list(wanted, page)
@@ -124,9 +125,18 @@ async function noteMore (
   output.err(`There are more items: go on with "${command}"`, { isResult: true })
 }
 
+/** Says how to see all items if a list that no option continues lacks some. */
+async function noteUnlisted (
+  client: Recipes, name: string, state: 'ready' | 'done', shown: number, { signal, output }: DataContext
+): Promise<void> {
+  const { [state]: count = 0 } = await client.queue(name).counts({ signal })
+  if (count > shown) output.err('There are more items: "raftmesh queue list" without --newest pages through all', { isResult: true })
+}
+
 export const peekItems: RecipeHandler = async (client, parsed, { signal, output, json }) => {
   const [, name = ''] = parsed.positionals
-  const options = { limit: parsed.number('limit'), signal }
+  // With `after`, a list that is too long ends without an error. The note below names the flags.
+  const options = { limit: parsed.number('limit'), after: undefined, signal }
   const queue = client.queue(name)
   const items = parsed.flag('dead') ? await queue.deadLetters.list(options) : await queue.peek(options)
   if (json) output.out(toJson(items.map(({ value, ...item }) => ({ ...item, ...textField('value', value) }))))
@@ -134,7 +144,8 @@ export const peekItems: RecipeHandler = async (client, parsed, { signal, output,
     ['ITEM', 'ID', 'ATTEMPTS', 'VALUE'],
     ...items.map(({ sequence, id, attempts, value }) => [String(sequence), id ?? '', String(attempts), Buffer.from(value).toString()])
   ]))
-  await noteMore(client, parsed, parsed.flag('dead') ? 'dead' : 'ready', items, { signal, output, json })
+  if (parsed.flag('dead')) await noteMore(client, parsed, 'dead', items, { signal, output, json })
+  else await noteUnlisted(client, name, 'ready', items.length, { signal, output, json })
   return 0
 }
 
@@ -145,7 +156,7 @@ export const queueLength: RecipeHandler = async (client, { positionals: [, name 
   const finished = done === undefined ? '' : `, ${done} done`
   const more = `${delayed > 0 ? `, ${delayed} delayed${behind}` : ''}${finished}${paused ? ', paused' : ''}`
   output.out(json ? toJson(counts) : `${ready} ready, ${taken} taken, ${dead} dead${more}`)
-  const warning = unattendedWarning(name, counts)
+  const warning = queueWarning(name, counts)
   if (!json && warning !== undefined) output.err(warning)
   return 0
 }
@@ -362,9 +373,9 @@ export const queueCommands = {
   },
   'queue peek': {
     positionals: ['NS', 'NAME'],
-    summary: 'list the ready items of a queue without taking them',
+    summary: 'list the ready items of a queue in the order in which they would be taken',
     options: {
-      limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
+      limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default: all)' },
       dead: { type: 'boolean', help: 'list dead letters instead' },
       ...reach
     },
@@ -380,7 +391,7 @@ export const queueCommands = {
     positionals: ['NS', 'NAME', 'STATE'],
     summary: 'list the items that are ready, delayed, taken, dead or done, with their errors and holders',
     options: {
-      limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
+      limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default: all)' },
       after: { type: 'string', value: 'N', help: 'only items with a higher number' },
       newest: { type: 'boolean', help: 'for done: begin with the item that has finished last' },
       ...reach

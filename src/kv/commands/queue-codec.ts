@@ -11,6 +11,12 @@ export const MAX_WORKER_NAME = 128
 /** Maximum number of queues that one transaction can push to. Members check it before they propose one. */
 export const MAX_TXN_QUEUES = 32
 
+/**
+ * The fields of a release whose items no handler has seen. A release by a program leaves a delay of 0 out, in every version. So this form
+ * needs no command of its own, and members with an older command set read it as any untried release.
+ */
+export const UNSEEN = { untried: true, delay: 0 } as const
+
 export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
 export const ITEM_TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', 'dead']
 

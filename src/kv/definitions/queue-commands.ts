@@ -173,7 +173,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
       106: input => ({ ...readRelease(input), untried: input.flag(), delay: input.number() })
     },
     isValid: ({ items, delay = 0 }) => items.length <= MAX_QUEUE_ITEMS && delay <= MAX_QUEUE_DELAY,
-    run: (queue, { lease, items, untried, delay }) => queue.settle(lease, items, untried === true ? 'not tried' : 'not done', { delay })
+    run: (queue, command) => queue.release(command)
   }),
   'queue-redrive': ofQueue({
     ...TIDIES, load: loadOfLimit,

@@ -1,4 +1,4 @@
-import { decodeExtras, decodeLimits } from '../rules/queue-extras.js'
+import { decodeCount, decodeExtras, decodeLimits } from '../rules/queue-extras.js'
 import { decodeCounters, queueKeys } from '../rules/queue-rows.js'
 import { agreedTime } from '../rules/queue-timeline.js'
 import type { KvRow } from '../commands/kv-types.js'
@@ -17,6 +17,8 @@ type Rows = Pick<KvState, 'rowNow' | 'rows'>
 export interface Backlog {
   readonly items: Readonly<Record<'ready' | 'delayed' | 'taken' | 'dead', number>>
   readonly isPaused: boolean
+  /** Number of dead letters that hold their keys. */
+  readonly heldKeys: number
   /** When the oldest item at the front of the queue became ready. Undefined if none is ready. */
   readonly readyAt: number | undefined
   /** Time of the last take. Before command set 10, it is that of the last change of the counters. */
@@ -38,6 +40,7 @@ export async function readBacklog (state: Rows, name: string, unknownTime: numbe
   return {
     items: { ready, delayed, taken, dead },
     isPaused: paused === 1,
+    heldKeys: dead === 0 ? 0 : decodeCount(state.rowNow(keys.heldKeys)?.value),
     readyAt: front.length === 0 ? undefined : Math.min(...front.map(row => row.modTime ?? unknownTime)),
     takenAt: counted?.modTime ?? Infinity,
     limits,

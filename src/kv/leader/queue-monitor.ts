@@ -18,7 +18,8 @@ import type { QueueWaits } from '../../recipes/shared/context.js'
 export const MAX_MONITORED = 1_000
 
 /** The state of a queue, and what its consumers have done while this member leads. */
-export interface QueueReading extends Pick<Backlog, 'items' | 'isPaused'>, Pick<QueueActivity, 'outcomes' | 'waiting' | 'handling'> {
+export interface QueueReading extends
+  Pick<Backlog, 'items' | 'isPaused' | 'heldKeys'>, Pick<QueueActivity, 'outcomes' | 'waiting' | 'handling'> {
   readonly name: string
   readonly oldestReadyMs: number
   readonly oldestTakenMs: number
@@ -124,13 +125,14 @@ export class QueueMonitor {
 
   #view (name: string, backlog: Backlog): QueueReading {
     const now = this.clock.wall()
-    const { items, isPaused, readyAt = now } = backlog
+    const { items, isPaused, heldKeys, readyAt = now } = backlog
     const activity = this.#activities.get(name)
     const { outcomes, waiting, handling } = activity ?? NO_ACTIVITY
     const unattendedMs = unattendedFor(backlog, activity?.activeAt ?? this.#knownSince, this.#noteLimits(name, backlog.limits), now)
     const heldSince = activity === undefined && items.taken > 0 ? this.#knownSince : activity?.heldSince(this.#knownSince)
     const oldestTakenMs = Math.max(0, now - (heldSince ?? now))
-    return { name, items, isPaused, outcomes, waiting, handling, unattendedMs, oldestTakenMs, oldestReadyMs: Math.max(0, now - readyAt) }
+    const oldestReadyMs = Math.max(0, now - readyAt)
+    return { name, items, isPaused, heldKeys, outcomes, waiting, handling, unattendedMs, oldestTakenMs, oldestReadyMs }
   }
 
   #note (change: QueueChange): void {

@@ -37,7 +37,3 @@ export function decodeDeadPruning (value: Uint8Array | undefined): DeadPruning {
     cursor: upTo(input), head: upTo(input), needsMark: input.flag(), wake: upTo(input), marks: readMarks(input)
   })) ?? { cursor: 1, head: 0, needsMark: true, wake: 0, marks: [] }
 }
-
-export const encodeExpiries = (count: number): Uint8Array => new Output().number(count).finish()
-
-export const decodeExpiries = (value: Uint8Array | undefined): number => decodeRow(value, input => upTo(input)) ?? 0

@@ -2,9 +2,8 @@ import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { QUEUE_DEAD } from '../commands/queue-options.js'
 import { timeOf } from './clock.js'
 import { expiredUntil, firstExpiry, MAX_PRUNED_ITEMS, moveWake, nextMarkAt, PRUNED_BYTES, withMark } from './queue-ages.js'
-import {
-  decodeDeadPruning, decodeDeadRules, decodeExpiries, encodeDeadPruning, encodeDeadRules, encodeExpiries
-} from './queue-dead-rows.js'
+import { decodeDeadPruning, decodeDeadRules, encodeDeadPruning, encodeDeadRules } from './queue-dead-rows.js'
+import { decodeCount, encodeCount } from './queue-extras.js'
 import { keepsItems } from './queue-finished-rows.js'
 import { decodeSequence } from './queue-rows.js'
 import { scanItems } from './queue-scan.js'
@@ -61,10 +60,10 @@ export class DeadLetterRules {
   expiries (sequence: number): number {
     const { view, keys } = this.rows
     const hasFailures = this.#areKnown && this.rows.notes(sequence).failures.length > 0
-    return hasFailures ? decodeExpiries(view.row(keys.expiries(sequence))?.value) : 0
+    return hasFailures ? decodeCount(view.row(keys.expiries(sequence))?.value) : 0
   }
 
-  countExpiry (sequence: number): void { this.rows.write(this.rows.keys.expiries(sequence), encodeExpiries(this.expiries(sequence) + 1)) }
+  countExpiry (sequence: number): void { this.rows.write(this.rows.keys.expiries(sequence), encodeCount(this.expiries(sequence) + 1)) }
 
   forgetExpiries (sequence: number): void {
     if (this.expiries(sequence) > 0) deleteKey(this.rows.view, this.rows.keys.expiries(sequence))

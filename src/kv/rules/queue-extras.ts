@@ -156,6 +156,11 @@ export function decodeRow<T> (value: Uint8Array | undefined, read: (input: Input
   return readExactly(new Input(value, what => new CodecError(`a row of a queue is not valid: ${what}`)), read)
 }
 
+export const encodeCount = (count: number): Uint8Array => new Output().number(count).finish()
+
+/** Decodes a row that has one number. A missing row is 0. */
+export const decodeCount = (value: Uint8Array | undefined): number => decodeRow(value, input => upTo(input)) ?? 0
+
 /** Decodes a row of options, with defaults for those that it lacks. Returns undefined if the row is missing or is not valid. */
 export function decodeOptions<Name extends string> (
   table: OptionTable<Name>, value: Uint8Array | undefined

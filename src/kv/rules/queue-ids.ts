@@ -22,7 +22,7 @@ interface Rows extends QueueAccess {
  * The ids of a queue's items, while one command runs. The caller saves the counters.
  *
  * Each id has a place in the order in which ids are forgotten. That place is first the sequence of its item. From set 15 on, no id of an
- * item in the queue is forgotten, and its place moves to the end of the order when the item leaves.
+ * item in the queue is forgotten, and its place moves to the end of the order when the item is done.
  */
 export class QueueIds {
   constructor (private readonly rows: Rows) {}
@@ -59,14 +59,14 @@ export class QueueIds {
     return true
   }
 
-  /** Call this when an item has left the queue for good. */
-  finish (sequence: number): void {
-    const { view, keys, counters } = this.rows
+  /** Call this when an item has left the queue for good. Only one that `isDone` keeps its id, but before set 16 all did. */
+  finish (sequence: number, isDone: boolean): void {
+    const { view, keys, counters, context } = this.rows
     // A queue without ids reads no row.
     if ((counters.ids === 0 && counters.firstId <= counters.next) || !this.areLasting) return
     const id = view.row(keys.order(sequence))?.value
     if (id === undefined) return
-    if (this.rows.settings.dedupe === 0) return this.forget(id, sequence)
+    if (this.rows.settings.dedupe === 0 || (!isDone && hasSet(context, NEEDED_SETS.freedIds))) return this.forget(id, sequence)
     const place = this.#lastPlace
     deleteKey(view, keys.order(sequence))
     this.rows.write(keys.order(place), id)

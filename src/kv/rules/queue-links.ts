@@ -1,12 +1,15 @@
 import { equalBytes } from '../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { u64 } from '../../base/codec.js'
+import { decodeCount, encodeCount } from './queue-extras.js'
 import { decodeLink, decodeLinkCounts, encodeLink, encodeLinkCounts, hasTies } from './queue-link-rows.js'
 import { decodeSequence, sequenceOf } from './queue-rows.js'
 import { deleteKey } from './write-row.js'
 import type { QueueExtras } from './queue-extras.js'
 import type { Link, LinkCounts, Ties } from './queue-link-rows.js'
 import type { QueueAccess } from './queue-rows.js'
+
+const NOTHING = new Uint8Array(0)
 
 interface Rows extends QueueAccess {
   readonly extras: QueueExtras
@@ -17,7 +20,7 @@ interface Rows extends QueueAccess {
 /**
  * The keys and the pending ids of a queue's items, while one command runs.
  *
- * The items of a key form a doubly linked list. Only its first item can be ready or taken. The others are blocked, and wait among the
+ * The items of a key form a doubly linked list. Only its first item can be ready, taken or dead. The others are blocked, and wait among the
  * delayed items, which no take reads. No method walks along a list, so links that a program wrote directly cannot make one loop.
  */
 export class QueueLinks {
@@ -54,10 +57,10 @@ export class QueueLinks {
     return this.#append(sequence, { key, pendingId })
   }
 
-  /** Puts a dead letter behind the other items of its key. Returns whether it is blocked. */
+  /** Puts a dead letter behind the other items of its key, unless it has kept its place. Returns whether it is blocked. */
   revive (sequence: number): boolean {
     const link = this.#link(sequence)
-    return link !== undefined && this.#append(sequence, link)
+    return link !== undefined && !this.#holdsKey(sequence) && this.#append(sequence, link)
   }
 
   /** Frees the pending id of an item. */
@@ -66,15 +69,23 @@ export class QueueLinks {
     if (link?.pendingId === undefined) return
     this.#freePendingId(sequence, link)
     this.#set(sequence, { ...link, pendingId: undefined })
+    if (link.key !== undefined && this.#deadHoldKeys) this.rows.write(this.rows.keys.wasPending(sequence), NOTHING)
   }
 
-  /** Takes a dead letter out of its list. It keeps its key for {@link revive}. */
+  /**
+   * Lets a dead letter hold its key. One that had a pending id leaves its list instead, because the next item does the same work. It keeps
+   * the key for {@link revive}.
+   */
   died (sequence: number): void {
     const link = this.#link(sequence)
     if (link === undefined) return
+    if (this.#holdsKey(sequence) && this.rows.view.rowMetadata(this.rows.keys.wasPending(sequence)) === undefined) return this.#countHeld(1)
     this.#unlink(sequence, link)
     this.#set(sequence, { ...link, before: 0, after: 0 })
   }
+
+  /** Call this when an item is no longer a dead letter, before its link changes. */
+  leavesDead (sequence: number): void { if (this.#holdsKey(sequence)) this.#countHeld(-1) }
 
   deleted (sequence: number): void {
     const link = this.#link(sequence)
@@ -82,6 +93,7 @@ export class QueueLinks {
     this.#unlink(sequence, link)
     this.#freePendingId(sequence, link)
     this.#set(sequence, undefined)
+    if (this.#deadHoldKeys) deleteKey(this.rows.view, this.rows.keys.wasPending(sequence))
   }
 
   /** Returns the items that have become the first of their keys since the last call. Some may be deleted by now. */
@@ -104,6 +116,21 @@ export class QueueLinks {
   /** Links count as notes, so an ordinary queue reads nothing here. Before set 7, only a program can have written these rows. */
   get #areUsed (): boolean {
     return this.rows.extras.notes > 0 && hasSet(this.rows.context, NEEDED_SETS.keyedJobs) && this.#loaded.links > 0
+  }
+
+  get #deadHoldKeys (): boolean { return hasSet(this.rows.context, NEEDED_SETS.heldKeys) }
+
+  /** Returns whether a dead letter is in the list of its key. One that has died before set 16 is not. */
+  #holdsKey (sequence: number): boolean {
+    const link = this.#deadHoldKeys ? this.#link(sequence) : undefined
+    return link?.key !== undefined && (link.after !== 0 || this.#sequenceAt(this.rows.keys.last(link.key)) === sequence)
+  }
+
+  #countHeld (change: number): void {
+    const { view, keys } = this.rows
+    const count = decodeCount(view.row(keys.heldKeys)?.value) + change
+    if (count > 0) this.rows.write(keys.heldKeys, encodeCount(count))
+    else deleteKey(view, keys.heldKeys)
   }
 
   #link (sequence: number): Link | undefined {

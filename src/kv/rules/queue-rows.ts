@@ -41,6 +41,8 @@ import type { ItemTable } from '../commands/queue-codec.js'
  *   z<key>         the sequence of the last item with this key
  *   u<pending id>  the sequence of the item that has this pending id
  *   q              the numbers of links and of blocked items
+ *   P<sequence>    an empty row for an item with a key whose take has freed its pending id (from set 16 on)
+ *   H              the number of dead letters that hold their keys (from set 16 on)
  *
  * Only a group with set 10 has these (see queue-timeline.ts):
  *
@@ -88,6 +90,8 @@ export interface QueueKeys {
   readonly last: (key: Uint8Array) => Uint8Array
   readonly pending: (pendingId: Uint8Array) => Uint8Array
   readonly linkCounts: Uint8Array
+  readonly wasPending: (sequence: number) => Uint8Array
+  readonly heldKeys: Uint8Array
   readonly ambiguous: Uint8Array
   readonly deadRules: Uint8Array
   readonly deadPruning: Uint8Array
@@ -131,7 +135,7 @@ export interface QueueSettings {
   readonly maxAttempts: number
   /** Maximum number of items: ready, delayed, taken and dead together. */
   readonly maxLength: number
-  /** Number of ids of finished items to keep, to detect duplicates. The id of an item in the queue always counts. */
+  /** Number of ids of done items to keep, to detect duplicates. The id of an item in the queue always counts. */
   readonly dedupe: number
   /** Which finished items are kept with their results. Default: none. */
   readonly keep?: KeepSetting | undefined
@@ -164,7 +168,7 @@ const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
 const tags = {
   keep: 0x6b, finishedCounters: 0x67, finished: 0x66, position: 0x65, progress: 0x79,
-  link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71, ambiguous: 0x61,
+  link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71, wasPending: 0x50, heldKeys: 0x48, ambiguous: 0x61,
   deadRules: 0x62, deadPruning: 0x42, death: 0x44, expiries: 0x45,
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
   notes: 0x6d, priority: 0x70, holder: 0x68, timeline: 0x6a, finishedTimeline: 0x76
@@ -255,6 +259,8 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     last: key => under(tags.last, key),
     pending: pendingId => under(tags.pending, pendingId),
     linkCounts: under(tags.linkCounts, NOTHING),
+    wasPending: sequence => numbered(tags.wasPending, sequence),
+    heldKeys: under(tags.heldKeys, NOTHING),
     ambiguous: under(tags.ambiguous, NOTHING),
     deadRules: under(tags.deadRules, NOTHING),
     deadPruning: under(tags.deadPruning, NOTHING),

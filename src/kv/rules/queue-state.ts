@@ -29,6 +29,9 @@ export interface Found { readonly sequence: number, readonly row: KvRow }
 /** Size of the blocked items that a command has made ready so far, in all queues. */
 export interface Unblocked { bytes: number }
 
+/** The time that an item waits for. Both numbers are 0 if there is none. */
+export type Wait = Pick<ItemNotes, 'due' | 'dueWall'>
+
 /** The rows of a queue, while one command runs. It keeps the counters and the indexes in step with the items. */
 export class QueueState {
   readonly keys: QueueKeys
@@ -146,7 +149,10 @@ export class QueueState {
 
   /** Takes an item out of a table. Its notes stay. */
   remove (table: ItemTable, sequence: number): void {
-    if (table === 'dead') this.dead.leaves(sequence)
+    if (table === 'dead') {
+      this.dead.leaves(sequence)
+      this.links.leavesDead(sequence)
+    }
     deleteKey(this.view, this.keys.item(table, sequence))
     this.#count(table, -1)
     if (table === 'ready' && this.extras.levels.length > 0) this.unindex(this.notes(sequence).priority, sequence)
@@ -154,11 +160,28 @@ export class QueueState {
     if (table === 'delayed') unschedule(this.view, this.#dueEntry(sequence))
   }
 
-  /** Deletes an item with its notes. Its id counts as finished. */
-  delete (table: ItemTable, sequence: number): void {
+  /** Deletes an item with its notes. */
+  delete (table: ItemTable, sequence: number, isDone = false): void {
     this.remove(table, sequence)
     this.deleteTraces(sequence)
-    this.ids.finish(sequence)
+    this.ids.finish(sequence, isDone)
+  }
+
+  /** Gives a waiting item a higher priority. Its row stays as it is. */
+  raisePriority (sequence: number, priority: number): void {
+    const notes = this.notes(sequence)
+    this.setNotes(sequence, { ...notes, priority })
+    if (this.view.rowMetadata(this.keys.item('ready', sequence)) === undefined) return
+    this.unindex(notes.priority, sequence)
+    this.#index(priority, sequence)
+  }
+
+  /** Replaces the time that a delayed item waits for. Without a time, it waits only for its key. */
+  reschedule (sequence: number, wait: Wait): void {
+    unschedule(this.view, this.#dueEntry(sequence))
+    this.setNotes(sequence, { ...this.notes(sequence), ...wait })
+    if (wait.due + wait.dueWall > 0) schedule(this.view, this.#dueEntry(sequence), this.context)
+    else if (!this.links.isBlocked(sequence)) this.#unblock(sequence)
   }
 
   /** Deletes the notes, the expiries, the link and the timeline of an item that has no row any more. */

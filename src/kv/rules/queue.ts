@@ -2,7 +2,7 @@ import { mayPauseAt } from '../../scheduling/steps.js'
 import { equalBytes, utf8Bytes } from '../../base/bytes.js'
 import { u64 } from '../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
-import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
+import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY, UNSEEN } from '../commands/queue-codec.js'
 import { QUEUE_DEAD, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
@@ -28,7 +28,7 @@ import type { ItemNotes, StoredFailure } from './queue-extras.js'
 import type { StoredHolder } from './queue-holder.js'
 import type { Ties } from './queue-link-rows.js'
 import type { StoredItem } from './queue-rows.js'
-import type { Found, Unblocked } from './queue-state.js'
+import type { Found, Unblocked, Wait } from './queue-state.js'
 
 /** Maximum number of ids that a command forgets, besides one for each of its items. So many are due after the limit was lowered. */
 const MAX_FORGOTTEN_IDS = 100
@@ -181,20 +181,37 @@ export class Queue extends QueueState {
 
   /** Adds an item unless its id or its pending id is known. Returns undefined if the queue is full. The caller saves the counters. */
   add (item: NewItem): { sequence: number, fresh: boolean } | undefined {
-    const { id, value, priority = 0, delay = 0, at, pendingId } = item
+    const { id, value, priority = 0, pendingId } = item
     const known = id === undefined ? undefined : this.ids.known(id)
     if (known !== undefined) return { sequence: known, fresh: false }
     const pending = pendingId === undefined ? undefined : this.links.pending(pendingId)
-    if (pending !== undefined && this.has(pending)) return { sequence: pending, fresh: false }
+    if (pending !== undefined && this.has(pending)) {
+      if (hasSet(this.context, NEEDED_SETS.urgentPushes)) this.#hasten(pending, item)
+      return { sequence: pending, fresh: false }
+    }
     if (this.length >= this.settings.maxLength) return undefined
     const sequence = this.counters.next++
-    const wait = at !== undefined ? { dueWall: at } : delay > 0 ? this.#dueIn(delay) : undefined
+    const wait = this.#waitOf(item)
     if (priority > 0 || wait !== undefined) this.setNotes(sequence, { ...NO_NOTES, priority, ...wait })
     const isBlocked = hasTies(item) && this.links.add(sequence, item)
     if (isBlocked && wait === undefined) this.block(sequence, { attempts: 0, id, value })
     else this.put(wait === undefined ? 'ready' : 'delayed', sequence, { attempts: 0, id, value })
     if (id !== undefined) this.ids.add(id, sequence)
     return { sequence, fresh: true }
+  }
+
+  /** Gives a waiting item the time and the priority of a push that it stands for, where those are more urgent. */
+  #hasten (sequence: number, push: NewItem): void {
+    const [notes, { priority = 0 }, wait = { due: 0, dueWall: 0 }] = [this.notes(sequence), push, this.#waitOf(push)]
+    // A delay and a date have only the time of day in common.
+    const isEarlier = wait.due > 0 && notes.due > 0 ? wait.due < notes.due : wait.dueWall < notes.dueWall
+    if (priority > notes.priority) this.raisePriority(sequence, priority)
+    if (isEarlier) this.reschedule(sequence, wait)
+    if (isEarlier || priority > notes.priority) this.save()
+  }
+
+  #waitOf ({ at, delay = 0 }: NewItem): Wait | undefined {
+    return at !== undefined ? { due: 0, dueWall: at } : delay > 0 ? this.#dueIn(delay) : undefined
   }
 
   adoptId (id: Uint8Array): void { if (this.ids.adopt(id)) this.save() }
@@ -226,28 +243,35 @@ export class Queue extends QueueState {
     if (this.ids.areLasting && this.forgetOldIds(MAX_FORGOTTEN_IDS + count)) this.save()
   }
 
+  /** Returns items to the queue. Only those that no handler has seen give their share of the rate back, but before set 16 all untried did. */
+  release ({ lease, items, untried = false, delay }: CommandOf<'queue-release'>): KvResult {
+    const isUnseen = untried && (delay === UNSEEN.delay || !hasSet(this.context, NEEDED_SETS.unseenRefunds))
+    return this.settle(lease, items, isUnseen ? 'not seen' : untried ? 'not tried' : 'not done', { delay })
+  }
+
   /** Ends the lease's hold on its items: those in `items`, or all if it is empty. If the lease then holds nothing else, it ends, too. */
   settle (
-    lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | CommandOf<'queue-fail'>,
+    lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | 'not seen' | CommandOf<'queue-fail'>,
     { result, delay }: { result?: ItemResult | undefined, delay?: number | undefined } = {}
   ): KvResult {
     const taken = this.#takenBy(lease, items)
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
+    const isUntried = why === 'not tried' || why === 'not seen'
     for (const sequence of taken) {
       if (why === 'done') {
         if (this.finished.areKept) this.#keep(sequence, result)
-        this.delete('taken', sequence)
+        this.delete('taken', sequence, true)
         continue
       }
       const row = this.row('taken', sequence) as KvRow
       const item = decodeItem(row.value)
-      const takenAt = why === 'not tried' ? undefined : holderOf(this, lease)?.since ?? 0
+      const takenAt = isUntried ? undefined : holderOf(this, lease)?.since ?? 0
       saveTimeline(this, sequence, { table: 'taken', row, takenAt }, typeof why === 'object' ? why.stack ?? '' : undefined)
       this.remove('taken', sequence)
       if (typeof why === 'object') this.#fail(sequence, item, why)
-      else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item, delay)
+      else this.#returnItem(sequence, isUntried ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item, delay)
     }
-    if (why === 'not tried') refundRate(this, lease, taken.length)
+    if (why === 'not seen') refundRate(this, lease, taken.length)
     endTakeIfEmpty(this, lease)
     return this.#counted(taken.length)
   }
@@ -453,7 +477,7 @@ export class Queue extends QueueState {
     return reaches(attempts - expiries, this.settings.maxAttempts) || (expiries > 0 && reaches(expiries, this.dead.rules.maxExpiries))
   }
 
-  #dueIn (delay: number): Pick<ItemNotes, 'due' | 'dueWall'> {
+  #dueIn (delay: number): Wait {
     const { stamp, time } = this.context
     return { due: dueIn(this.view, this.context, delay), dueWall: Math.min((stamp?.wall ?? time ?? 0) + delay, Number.MAX_SAFE_INTEGER) }
   }

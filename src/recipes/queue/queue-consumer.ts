@@ -3,7 +3,7 @@ import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions } from '../../base/arguments.js'
 import { MAX_QUEUE_DELAY } from '../../kv/commands/queue-codec.js'
 import { checkWorker } from './queue-failures.js'
-import { ConsumerHandling, MAX_BACKOFF_MS } from './queue-handling.js'
+import { ConsumerHandling } from './queue-handling.js'
 import { checkVisibility } from './queue-item.js'
 import { checkDelay } from './queue-operations.js'
 import { GIVE_BACK_MS, Taker } from './queue-taker.js'
@@ -40,8 +40,8 @@ export interface ConsumeOptions extends AbortOptions {
    */
   timeout?: Duration | undefined
   /**
-   * Pause in ms before an item whose handler has failed is released for the next attempt. Doubles with each attempt, up to 60,000. Default
-   * 1,000; 0 releases at once. The item is held during the pause and counts towards `concurrency`.
+   * Pause in ms before an item whose handler has failed is released for the next attempt. Doubles with each attempt while it is below a
+   * minute. Default 1,000; 0 releases at once. The item is held during the pause and counts towards `concurrency`.
    */
   backoff?: Duration | undefined
   /**
@@ -61,7 +61,10 @@ export interface RetryOptions {
   delay?: Duration | undefined
   /** Longest time in ms between two attempts. Default: one hour, or `delay` if that is longer. */
   maxDelay?: Duration | undefined
-  /** Each wait is shortened by a random share up to this one, so that items which failed together return apart. Default 0.5; 0 to 1. */
+  /**
+   * Each wait is shortened by a random share up to this one, so that items which failed together return apart. From 0 to 1. Default: 0.5,
+   * but no wait is shorter than a `delay` that you set.
+   */
   jitter?: number | undefined
 }
 
@@ -190,6 +193,7 @@ const CONSUME_OPTIONS = ['concurrency', 'visibility', 'timeout', 'backoff', 'ret
 function checkConsumeOptions (options: ConsumeOptions): Checked {
   checkOptions(options, CONSUME_OPTIONS, 'the options of consume')
   const { retry, onError, timeout } = options
+  const backoff = options.backoff ?? undefined
   if (onError !== undefined && typeof onError !== 'function') {
     throw new InvalidArgumentError(`onError must be a function, got ${typeof onError}`)
   }
@@ -200,7 +204,7 @@ function checkConsumeOptions (options: ConsumeOptions): Checked {
     concurrency: checkInteger(options.concurrency ?? 1, 1, MAX_CONSUMER_CONCURRENCY, 'concurrency'),
     visibility: checkVisibility(options.visibility),
     timeout: timeout === undefined ? undefined : checkDuration(timeout, 0, 'timeout', { min: 1, max: MAX_QUEUE_DELAY, integer: true }),
-    backoff: checkDuration(options.backoff ?? undefined, 1_000, 'backoff', { min: 0, max: MAX_BACKOFF_MS, integer: true }),
+    backoff: backoff === undefined ? undefined : checkDelay(backoff, 0, 'backoff'),
     retry: retry === undefined ? undefined : checkRetry(retry),
     worker: checkWorker(options.worker),
     onError
@@ -210,9 +214,11 @@ function checkConsumeOptions (options: ConsumeOptions): Checked {
 function checkRetry (retry: RetryOptions): Checked['retry'] {
   checkOptions(retry, ['delay', 'maxDelay', 'jitter'], 'the option retry')
   const minMs = checkDelay(retry.delay, 1_000, 'retry.delay')
+  const maxMs = checkDelay(retry.maxDelay, Math.max(minMs, 3_600_000), 'retry.maxDelay')
   return {
     minMs,
-    maxMs: checkDelay(retry.maxDelay, Math.max(minMs, 3_600_000), 'retry.maxDelay'),
+    maxMs,
+    leastMs: retry.delay !== undefined && retry.jitter === undefined ? Math.min(minMs, maxMs) : 0,
     jitter: checkNumber(retry.jitter, 0.5, 'retry.jitter', { min: 0, max: 1 })
   }
 }

@@ -3,9 +3,11 @@ import { InvalidArgumentError } from '../../errors.js'
 import { decodeFinished, decodeFinishedCounters } from '../../kv/rules/queue-finished-rows.js'
 import { decodeSequence, sequenceOf } from '../../kv/rules/queue-rows.js'
 import { decodeTimeline, NO_TIMELINE } from '../../kv/rules/queue-timeline.js'
-import { checkPageLimit, idText, readPage, timelineDetails, toEntry } from './queue-listing.js'
+import { idText, timelineDetails, toEntry } from './queue-listing.js'
+import { bySequence, checkPaging, collect, inPortions, scanPages, SINGLE_READS } from './queue-pages.js'
 import type { QueueKeys } from '../../kv/rules/queue-rows.js'
-import type { PeekOptions, QueueItemStatus } from './queue-listing.js'
+import type { QueueItemStatus } from './queue-listing.js'
+import type { Pages, PeekOptions } from './queue-pages.js'
 import type { Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 
@@ -16,11 +18,6 @@ export interface ListFinishedOptions extends PeekOptions {
   before?: number | undefined
 }
 
-/** A page ends at this size, like that of a scan. */
-const PAGE_BYTES = 1024 * 1024
-/** Items to read at once. Not more, because values may be large. */
-const READS = 10
-
 export async function listFinished (
   context: RecipeContext, keys: QueueKeys, options: ListFinishedOptions = {}
 ): Promise<QueueItemStatus[]> {
@@ -30,34 +27,30 @@ export async function listFinished (
   if ((isNewest ? after : before) !== undefined) {
     throw new InvalidArgumentError('Cannot continue this list of finished items: use "before" with "newest", and "after" without it')
   }
-  if (isNewest) return await listNewest(context, keys, options)
-  const rows = await readPage(context, keys.finished, { after, limit, signal })
-  return await Promise.all(rows.map(async row => await readFinished(context, keys, row, signal)))
+  const rows: Array<Row & { place?: number | undefined }> = isNewest
+    ? await collect(newestFirst(context, keys, options), options, 'before')
+    : await collect(bySequence(context, keys.finished, { after, limit, signal }), options)
+  return await inPortions(rows, async portion => await Promise.all(portion.map(async row =>
+    ({ ...await readFinished(context, keys, row, signal), ...isNewest ? { place: row.place } : {} }))))
 }
 
-async function listNewest (context: RecipeContext, keys: QueueKeys, options: ListFinishedOptions): Promise<QueueItemStatus[]> {
-  const [{ kv }, { signal }, limit] = [context, options, checkPageLimit(options.limit)]
-  const before = checkInteger(options.before ?? Number.MAX_SAFE_INTEGER, 0, Number.MAX_SAFE_INTEGER, 'before')
+async function * newestFirst (
+  context: RecipeContext, keys: QueueKeys, { before = Number.MAX_SAFE_INTEGER, limit, signal }: ListFinishedOptions
+): Pages<Row & { place: number | undefined }> {
+  const reads = Math.min(SINGLE_READS, checkPaging({ limit }).limit)
+  checkInteger(before, 0, Number.MAX_SAFE_INTEGER, 'before')
   // A scan below the first position would step over the tombstones of all pruned items.
-  const { first } = decodeFinishedCounters(await kv.get(keys.finishedCounters, { signal }))
-  if (before <= first) return []
-  const span = { from: keys.position(first), to: keys.position(before), reverse: true, signal }
-  const items: QueueItemStatus[] = []
-  let after: Uint8Array | undefined
-  let bytes = 0
-  do {
-    const page = await kv.scan({ ...span, after, limit: Math.min(READS, limit - items.length) })
-    const found = await Promise.all(page.rows.map(async ({ key, value }) => {
-      const { row } = await kv.read(keys.finished(decodeSequence(value) ?? 0), { signal })
+  const { first } = decodeFinishedCounters(await context.kv.get(keys.finishedCounters, { signal }))
+  if (before <= first) return
+  const span = { from: keys.position(first), to: keys.position(before), reverse: true }
+  for await (const places of scanPages(context, { ...span, limit: reads, signal })) {
+    const found = await Promise.all(places.map(async ({ key, value }) => {
+      const { row } = await context.kv.read(keys.finished(decodeSequence(value) ?? 0), { signal })
       // An erased item leaves its position behind.
-      if (row === undefined) return []
-      bytes += row.value.length
-      return [{ ...await readFinished(context, keys, row, signal), place: sequenceOf(key) }]
+      return row === undefined ? [] : { ...row, place: sequenceOf(key) }
     }))
-    items.push(...found.flat())
-    after = page.next
-  } while (after !== undefined && items.length < limit && bytes < PAGE_BYTES)
-  return items
+    yield found.flat()
+  }
 }
 
 /** Returns the finished item of a row, with its times and errors. */

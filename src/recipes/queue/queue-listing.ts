@@ -4,23 +4,16 @@ import { decodeHolder } from '../../kv/rules/queue-holder.js'
 import { decodeLink, decodeLinkCounts } from '../../kv/rules/queue-link-rows.js'
 import { decodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf } from '../../kv/rules/queue-rows.js'
 import { timelineOf } from '../../kv/rules/queue-timeline.js'
-import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { withStack } from './queue-failures.js'
+import { bySequence, collect, inPortions } from './queue-pages.js'
 import type { DropReason, KvRow } from '../../kv/commands/kv-types.js'
 import type { QueueKeys } from '../../kv/rules/queue-rows.js'
 import type { Timeline } from '../../kv/rules/queue-timeline.js'
 import type { QueueFailure } from './queue-failures.js'
 import type { QueueEntry } from './queue-item.js'
+import type { PeekOptions } from './queue-pages.js'
 import type { Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
-import type { AbortOptions } from '../../base/async/signals.js'
-
-export interface PeekOptions extends AbortOptions {
-  /** Maximum number of items. Default 10, at most 1,000. */
-  limit?: number | undefined
-  /** Returns only items after this sequence. */
-  after?: number | undefined
-}
 
 /** Where an item is: waiting to be taken, waiting for its time or its key, held by a consumer, or among the dead letters. */
 export type QueueState = 'ready' | 'delayed' | 'taken' | 'dead'
@@ -78,7 +71,7 @@ export async function listEntries (
 }
 
 async function readRows (context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions): Promise<readonly Row[]> {
-  return await readPage(context, sequence => keys.item(state, sequence), options)
+  return await collect(bySequence(context, sequence => keys.item(state, sequence), options), options)
 }
 
 /** Yields the sequences of the items that are dead now, in batches that one command can retry, while any are `missing`. */
@@ -86,14 +79,11 @@ export async function * deadBatches (
   context: RecipeContext, keys: QueueKeys, missing: () => number, signal: AbortSignal | undefined
 ): AsyncGenerator<number[]> {
   const start = (await context.kv.read(keys.counters, { signal })).row?.modRevision ?? 0
-  for (let after: number | undefined; missing() > 0;) {
-    const rows = await readRows(context, keys, 'dead', { limit: Math.min(MAX_QUEUE_ITEMS, missing()), after, signal })
-    const last = rows.map(({ key }) => sequenceOf(key) ?? -1).at(-1) ?? -1
-    if (last <= (after ?? -1)) return
-    after = last
+  if (missing() <= 0) return
+  for await (const rows of bySequence(context, sequence => keys.item('dead', sequence), { limit: MAX_QUEUE_ITEMS, signal })) {
     const batch: number[] = []
     let bytes = 0
-    for (const { key, value } of rows.filter(({ modRevision }) => modRevision <= start)) {
+    for (const { key, value } of rows.filter(({ modRevision }) => modRevision <= start).slice(0, missing())) {
       if (batch.length > 0 && bytes + value.length > MAX_TAKE_BYTES) {
         yield batch.splice(0)
         bytes = 0
@@ -102,24 +92,8 @@ export async function * deadBatches (
       batch.push(sequenceOf(key) ?? 0)
     }
     if (batch.length > 0) yield batch
+    if (missing() <= 0) return
   }
-}
-
-export const checkPageLimit = (limit: number | undefined): number => checkInteger(limit ?? 10, 1, 1_000, 'limit')
-
-/** Returns a page of the rows whose keys are `keyOf` a sequence. */
-export async function readPage (
-  { kv }: RecipeContext, keyOf: (sequence: number) => Uint8Array, options: PeekOptions
-): Promise<readonly Row[]> {
-  checkOptions(options, ['limit', 'after', 'signal'], 'the options of a list of items')
-  const after = options.after === undefined ? undefined : checkInteger(options.after, 0, Number.MAX_SAFE_INTEGER, 'after')
-  const { rows } = await kv.scan({
-    prefix: keyOf(0).slice(0, -8),
-    limit: checkPageLimit(options.limit),
-    ...(after === undefined ? {} : { after: keyOf(after) }),
-    signal: options.signal
-  })
-  return rows
 }
 
 export function toEntry ({ key, value: stored }: Pick<Row, 'key' | 'value'>): QueueEntry {
@@ -131,7 +105,8 @@ export function toEntry ({ key, value: stored }: Pick<Row, 'key' | 'value'>): Qu
 export async function listDetails (
   context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions = {}
 ): Promise<QueueEntryDetails[]> {
-  return await withDetails(context, keys, state, await readRows(context, keys, state, options), options.signal)
+  const rows = await readRows(context, keys, state, options)
+  return await inPortions(rows, async portion => await withDetails(context, keys, state, portion, options.signal))
 }
 
 /** Returns the items of rows of one state, with their notes, holders and progress. */
@@ -195,19 +170,15 @@ async function readHolder (
   return { holder: worker === '' ? undefined : worker, age: since === 0 ? undefined : Math.max(0, clock.wall() - since), takenAt: since }
 }
 
-/** Searches the items that wait for the first one with this id. It reads them all, so it is only for ids that the group has forgotten. */
+/** Searches the waiting items for this id. It reads them all. A group forgot the ids of waiting items before set 15. */
 export async function searchId (
   context: RecipeContext, keys: QueueKeys, id: string, signal: AbortSignal | undefined
 ): Promise<number | undefined> {
   // The delayed ones first, because they become ready meanwhile.
   for (const state of ['delayed', 'ready'] as const) {
-    for (let after: number | undefined; ;) {
-      const page = await listEntries(context, keys, state, { limit: 1_000, after, signal })
-      const found = page.find(entry => entry.id === id)
+    for await (const rows of bySequence(context, sequence => keys.item(state, sequence), { signal })) {
+      const found = rows.map(toEntry).find(entry => entry.id === id)
       if (found !== undefined) return found.sequence
-      const last = page.at(-1)?.sequence ?? -1
-      if (last <= (after ?? -1)) break
-      after = last
     }
   }
   return undefined

@@ -109,8 +109,8 @@ export class Lookup {
   }
 
   /**
-   * Watches the row that the item has now, because every change of its state deletes that row. Before command set 9, the sequence can
-   * name another item after the deletion of the queue. The awaited one then counts as gone.
+   * Watches the row that the item has now, because every change of its state deletes that row. After a merge, the sequence can
+   * name another item. The awaited one then counts as gone.
    */
   async #untilEnded (target: Target, signal: AbortSignal): Promise<QueueItemStatus | undefined> {
     const { context } = this

@@ -2,6 +2,7 @@ import { raceSignal } from 'race-signal'
 import { setMaxListeners } from 'node:events'
 import { copyOf } from '../../base/bytes.js'
 import { LockLostError, messageOf } from '../../errors.js'
+import { UNSEEN } from '../../kv/commands/queue-codec.js'
 import { decodeDeadRules } from '../../kv/rules/queue-dead-rows.js'
 import { decodeNotes } from '../../kv/rules/queue-extras.js'
 import { decodeSettings, queueKeys } from '../../kv/rules/queue-rows.js'
@@ -140,7 +141,7 @@ export class Taker {
     const giving = taking.then(async ({ items, lease, clusterId, claim }) => {
       if (items.length === 0) return
       using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
-      const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), untried: true }
+      const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), ...UNSEEN }
       const release = async (options: CommandOptions): Promise<void> => {
         await giveUpInGroup(this.context, { id: lease, clusterId, claim }, options.signal,
           async own => await this.context.run(command, { ...options, ...own }))

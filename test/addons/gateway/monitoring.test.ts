@@ -53,7 +53,7 @@ describe('the examples for monitoring', () => {
       return expression.replace(/raft:max\{metric="(\w+)"/g, 'raft_$1{').replace(/raft_node:\w+/g, name => recorded.has(name) ? '' : name)
     })
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([43, 13])
+    expect([alerts.length, panels.length]).toEqual([44, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -139,12 +139,12 @@ describe('the metrics', () => {
     const many = <T> (one: T): T[] => Array.from({ length: 500 }, (_, i) => ({ ...one, name: `n${i}` }))
     const { queues: [queue], jobs: [job] } = someWork
     const text = await workMetrics({
-      queues: [...many(queue), { ...queue, name: 'left', unattendedMs: 400_000 }, { ...queue, name: 'bad', items: { ...queue.items, dead: 1 } }],
+      queues: [...many(queue), { ...queue, name: 'left', unattendedMs: 400_000 }, { ...queue, name: 'bad', items: { ...queue.items, dead: 1 }, heldKeys: 1 }],
       jobs: [...many(job), { ...job, name: 'late', overdueMs: 20_000 }]
     })
     expect([text.match(/^raft_queue_paused/mg)?.length, text.match(/^raft_cron_workers/mg)?.length]).toEqual([102, 101])
     expect(firingAlerts([parseMetrics(text, { namespace: 'production' })]))
-      .toEqual(['RaftCronJobOverdue /raft/a late', 'RaftQueueUnattended /raft/a left', 'RaftQueueDeadLetters /raft/a bad'])
+      .toEqual(['RaftCronJobOverdue /raft/a late', 'RaftQueueUnattended /raft/a left', 'RaftQueueDeadLetters /raft/a bad', 'RaftQueueKeyHeld /raft/a bad'])
   })
 
   it('show a run that loses its workers, also if each loss changes the leader', async () => {

@@ -9,7 +9,7 @@ const { outcomes, waiting, handling } = new QueueActivity()
 
 /** A queue, a cron job and a lock that are well. */
 export const someWork: WorkReading = {
-  queues: [{ name: 'q', items: { ready: 1, delayed: 0, taken: 1, dead: 0 }, isPaused: false, oldestReadyMs: 5, oldestTakenMs: 5, unattendedMs: 0, outcomes, waiting, handling }],
+  queues: [{ name: 'q', items: { ready: 1, delayed: 0, taken: 1, dead: 0 }, isPaused: false, heldKeys: 0, oldestReadyMs: 5, oldestTakenMs: 5, unattendedMs: 0, outcomes, waiting, handling }],
   jobs: [{ name: 'j', workers: 1, overdueMs: 0, oldestRunMs: 0, expiries: 0, outcomes: { done: 1, failed: 0, lost: 0 }, lastRunMs: 5 }],
   locks: [{ name: 'l', heldMs: 70_000 }]
 }

@@ -168,12 +168,15 @@ it('queue peek prints each item on one line, whatever its content is', async () 
   expect(lines[1]).toBe('1      i\\r   0          two\\nlines \\u001b[31m')
 })
 
-it.each([[peekItems, ['peek', '/raft/a', 'q']], [listItems, ['list', '/raft/a', 'q', 'ready']]])('a list says if it is not whole: %#', async (command, words) => {
-  const lastLine = async (): Promise<string | undefined> => (await type(command as Command, ['queue', ...words])).lines.at(-1)
+it.each([[peekItems, ['peek', '/raft/a', 'q']], [listItems, ['list', '/raft/a', 'q', 'ready']]])('a list is whole, or says that it is not: %#', async (command, words) => {
+  const lastLine = async (...flags: string[]): Promise<string | undefined> => (await type(command as Command, ['queue', ...words, ...flags])).lines.at(-1)
   await world.run(client.queue('q').pushMany(Array.from({ length: 10 }, () => ({ value: 'mail' }))))
-  expect(await lastLine()).toMatch(/^10 .*mail$/)
+  expect(await lastLine('--limit', '10')).toMatch(/^10 .*mail$/)
   await world.run(client.queue('q').push('mail'))
-  expect(await lastLine()).toBe('There are more items: go on with "raftmesh queue list --after 10 /raft/a q ready"')
+  expect(await lastLine()).toMatch(/^11 .*mail$/)
+  expect(await lastLine('--limit', '10')).toMatch(command === listItems
+    ? 'There are more items: go on with "raftmesh queue list --after 10 /raft/a q ready"'
+    : 'There are more items: "raftmesh queue list"')
 })
 
 describe('a queue', () => {

@@ -6,7 +6,7 @@ import { decodeKvCommand, encodeKvCommand } from '../../../src/kv/definitions/kv
 import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { DUE_ROWS } from '../../../src/kv/rules/clock.js'
-import { decodeExtras } from '../../../src/kv/rules/queue-extras.js'
+import { decodeCount, decodeExtras } from '../../../src/kv/rules/queue-extras.js'
 import { decodeLinkCounts, encodeLink, encodeLinkCounts } from '../../../src/kv/rules/queue-link-rows.js'
 import { decodeCounters, MAX_TAKE_BYTES } from '../../../src/kv/rules/queue-rows.js'
 import { quotaAt } from '../../../src/kv/rules/quota-record.js'
@@ -80,8 +80,9 @@ function step (q: Driver, model: KeyedQueueModel, random: Random): void {
 }
 
 describe('items with keys and pending ids', () => {
-  it.each([1, 2])('behave like the model, and leave no rows behind (seed %i)', seed => {
-    const [q, model, random] = [new Driver(), new KeyedQueueModel(3, 25), new Random(seed)]
+  it.each([[15, 1], [16, 1], [16, 2]])('behave like the model of set %i, and leave no rows behind (seed %i)', (commandSet, seed) => {
+    const [q, model, random] = [new Driver(), new KeyedQueueModel(3, 25, commandSet >= 16), new Random(seed)]
+    q.kv.commandSet = commandSet
     q.run({ type: 'queue-configure', queue, maxAttempts: 3, maxLength: 25 })
     for (let i = 0; i < 500; i++) {
       step(q, model, random)
@@ -90,8 +91,12 @@ describe('items with keys and pending ids', () => {
       expect([
         ITEM_TABLES.map(table => q.in(table)),
         [ready, decodeExtras(q.kv.row(keys.extras)?.value).delayed, taken, dead],
-        decodeLinkCounts(q.kv.row(keys.linkCounts)?.value).blocked
-      ]).toEqual([tables, tables.map(({ length }) => length), [...model.items.keys()].filter(at => model.isBlocked(at)).length])
+        decodeLinkCounts(q.kv.row(keys.linkCounts)?.value).blocked,
+        decodeCount(q.kv.row(keys.heldKeys)?.value)
+      ]).toEqual([
+        tables, tables.map(({ length }) => length), [...model.items.keys()].filter(at => model.isBlocked(at)).length,
+        model.in('dead').filter(at => model.holdsKey(model.at(at))).length
+      ])
     }
     for (const table of ['taken', 'delayed', 'ready', 'dead'] as const) q.run({ type: 'queue-purge', queue, table, from: 0, to: model.next })
     q.run({ type: 'queue-delete', queue, to: model.next })
@@ -198,10 +203,26 @@ describe('items with keys and pending ids', () => {
     const q = new Driver()
     q.run({ type: 'queue-configure', queue, maxAttempts: 1 })
     const names = ['a', 'b', 'c']
-    q.run(txn(...names.map(key => keyed(key)), ...names.map(key => keyed(key, { value: new Uint8Array(MAX_TAKE_BYTES) }))))
+    q.run(txn(...names.map(key => keyed(key, { pendingId: bytes(key) })), ...names.map(key => keyed(key, { value: new Uint8Array(MAX_TAKE_BYTES) }))))
     q.run({ type: 'revoke', leases: [q.take(2).lease, q.take(1).lease], expired: true })
     const ready = [q.in('ready'), ...names.slice(1).map(() => { q.run({ type: 'tick' }); return q.in('ready') })]
     expect(ready).toEqual([[4], [4, 5], [4, 5, 6]])
+  })
+
+  it('go on without a dead letter from before set 16, which comes last when it is retried', () => {
+    const q = new Driver()
+    q.kv.commandSet = 15
+    q.run(txn(keyed('a'), keyed('a'), keyed('a')))
+    q.run(fail(q.take(1).lease, 1, 0, true))
+    q.kv.commandSet = 16
+    q.run(fail(q.take(1).lease, 2, 0, true))
+    expect([q.in('ready'), decodeCount(q.kv.row(keys.heldKeys)?.value)]).toEqual([[], 1])
+    q.run({ type: 'queue-retry', queue, items: [1, 2] })
+    for (const sequence of [2, 3, 1]) {
+      const { lease, sequences } = q.take(5)
+      expect([sequences, q.kv.row(keys.heldKeys)]).toEqual([[sequence], undefined])
+      q.run(ack(lease))
+    }
   })
 
   it('survive the log', () => {

@@ -123,14 +123,15 @@ describe('queues with priorities, delays and limits', () => {
     expect(q.kv.view.state()).toBe(before)
   })
 
-  it('purge a limited number of items in one command, and forget finished ids beyond the setting', () => {
+  it.each([[15, 3], [16, 0]])('purge a limited number of items in one command, and with set %i keep %i of their ids', (commandSet, kept) => {
     const q = new Driver()
+    q.kv.commandSet = commandSet
     q.run({ type: 'queue-configure', queue, dedupe: 3 })
     q.run(txn(...Array.from({ length: MAX_PURGED_ITEMS + 5 }, (_, i) => push(0, 0, `${i}`))))
     const ids = (): number => decodeCounters(q.kv.row(keys.counters)?.value).ids
     expect(ids()).toBe(MAX_PURGED_ITEMS + 5)
     expect(q.run({ type: 'queue-purge', queue, table: 'ready', from: 0, to: 9_999 })).toMatchObject({ count: MAX_PURGED_ITEMS, next: MAX_PURGED_ITEMS + 1 })
-    expect(ids()).toBe(5 + 3)
+    expect(ids()).toBe(5 + kept)
     q.run({ type: 'queue-take', queue, limit: 5, visibility: 1_000 })
     const lease = q.kv.revision
     q.run(txn(...[1, 2, 3, 4, 5].map((i): TxnOp => ({ type: 'ack', queue, lease, sequence: MAX_PURGED_ITEMS + i }))))
@@ -196,6 +197,13 @@ describe('items that are given back untried', () => {
     giveBack(q, lease, 2, 3)
     expect(q.take(5, taker()).sequences).toHaveLength(2)
   })
+
+  it.each([[15, undefined, 5], [15, 10, 5], [16, undefined, 0], [16, 10, 0], [16, 0, 5]])(
+    'with set %i and the delay %s make room for %i items', (commandSet, delay, room) => {
+      const q = limited(commandSet)
+      q.run({ type: 'queue-release', queue, lease: q.take(5, taker()).lease, items: [], untried: true, delay })
+      expect(q.take(5, taker()).sequences).toHaveLength(room)
+    })
 
   it('use it up before set 6', () => {
     const q = limited(5)

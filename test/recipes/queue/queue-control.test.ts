@@ -37,15 +37,18 @@ describe('items with a key', () => {
     expect(done).toEqual(['b1', 'b2', 'a1', 'a2'])
   })
 
-  it('go on behind a dead letter, which comes last when it is retried', async () => {
-    await world.run(q.pushMany(['1', '2', '3'].map(value => ({ value, key: 'k' }))))
+  it.each([
+    ['wait for a dead letter', {}, ['1', '2', '3']],
+    ['go on without a dead letter that had a pending id', { pendingId: 'p' }, ['2', '3', '1']]
+  ])('%s', async (_, first, order) => {
+    await world.run(q.pushMany(['1', '2', '3'].map((value, i) => ({ value, key: 'k', ...i === 0 && first }))))
     await world.run((await world.run(q.pop()))[0].fail('no', { final: true }))
     expect(await world.run(q.list('dead'))).toMatchObject([{ key: 'k' }])
     await world.run(q.deadLetters.redrive())
     const done: string[] = []
     start(item => done.push(text(item)), { concurrency: 4 })
     await world.until(() => done.length === 3)
-    expect(done).toEqual(['2', '3', '1'])
+    expect(done).toEqual(order)
   })
 
   it('can be looked up and waited for while they are blocked', async () => {

@@ -30,6 +30,7 @@ export class LogReplay {
 
   /** The last revision that was replayed. */
   get revision (): number { return this.kv.revision }
+  get commandSet (): number { return this.kv.commandSet }
   get compacted (): number { return this.kv.view.compacted }
   get changes (): readonly KvChange[] { return this.kv.history }
   get keys (): IterableIterator<string> { return this.rows.keys() }

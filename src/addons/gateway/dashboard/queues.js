@@ -41,6 +41,7 @@ function drawQueue (app, queue, list, show) {
       el('div', { class: 'title' },
         el('h2', null, name, paused && el('span', { class: 'pill warn' }, 'paused'),
           queue.unattendedFor !== undefined && el('span', { class: 'pill bad' }, 'unattended'),
+          queue.heldKeys !== undefined && el('span', { class: 'pill bad' }, 'keys held by dead letters'),
           !paused && oldestReadyFor > BACKLOG_MS && el('span', { class: 'pill bad' }, 'backlog')),
         oldestReadyFor !== undefined && el('p', { class: 'note' }, `The oldest item has been ready for ${duration(oldestReadyFor)}`),
         queue.unattendedFor !== undefined && el('p', { class: 'note' }, `No consumer has taken an item for ${duration(queue.unattendedFor)}`),

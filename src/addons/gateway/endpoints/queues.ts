@@ -11,8 +11,10 @@ import {
 } from '../schemas.js'
 import { CONSUMER_LIMITS } from '../../../kv/commands/queue-options.js'
 import { DROP_REASONS } from '../../../kv/commands/result-codec.js'
-import { queueKeys } from '../../../kv/rules/queue-rows.js'
+import { MAX_TAKE_BYTES, queueKeys } from '../../../kv/rules/queue-rows.js'
+import { TakenItem } from '../../../recipes/queue/queue-item.js'
 import { describeItem } from '../../../recipes/queue/queue-operations.js'
+import { PAGE_BYTES } from '../../../recipes/queue/queue-pages.js'
 import { purgeStates } from '../../../recipes/queue/queue-purging.js'
 import { groupOfMark } from '../../../recipes/shared/granting-group.js'
 import { noContent } from '../reply.js'
@@ -26,6 +28,7 @@ const counts = z.object({
   ready: z.int(),
   delayed: z.int().describe('Items that wait for their time, their next attempt or their key'),
   blocked: z.int().optional().describe('Those delayed items that wait behind another item with their key. Missing if there are none'),
+  heldKeys: z.int().optional().describe('Dead letters that hold their keys, so that later items wait. Missing if there are none'),
   taken: z.int(),
   dead: z.int().describe('Items that failed too often'),
   done: z.int().optional().describe('Finished items. Missing if the queue keeps none'),
@@ -175,7 +178,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     method: 'GET',
     path: '/v1/queues/{name}',
     tag,
-    summary: 'Look at the ready items of a queue without taking them',
+    summary: 'Look at the ready items of a queue in the order of their pushes, without taking them',
     query: z.strictObject({
       state: state.optional().describe('List the items in this state instead, with their errors, in the order of their sequences'),
       dead: queryFlag.default(false).describe('The same as state=dead'),
@@ -202,11 +205,12 @@ export const queueEndpoints: readonly Endpoint[] = [
         throw new InvalidArgumentError('Only finished items can be listed with newest and before: add state=done')
       }
       const queue = client.queue(params.text('name'))
-      const list = async (options: ListFinishedOptions): Promise<QueueItemStatus[]> =>
-        await (state === 'done' ? queue.finished.list(options) : queue.list(state ?? 'ready', options))
-      const items: Array<z.output<typeof item> & { place?: number }> = state === undefined
-        ? (await queue.peek({ ...page, signal })).map(toItemJson)
-        : (await list({ ...page, signal })).map(toDetailsJson)
+      const list = async (options: ListFinishedOptions): Promise<QueueItemStatus[]> => {
+        const bounded = { ...options, [PAGE_BYTES]: MAX_TAKE_BYTES }
+        return await (state === 'done' ? queue.finished.list(bounded) : queue.list(state ?? 'ready', bounded))
+      }
+      const items: Array<z.output<typeof item> & { place?: number }> =
+        (await list({ ...page, signal })).map(state === undefined ? toItemJson : toDetailsJson)
       const last = items.at(-1)
       const rest = page.newest === true ? { newest: true, before: last?.place } : { after: last?.sequence }
       const more = last !== undefined && (await list({ ...rest, limit: 1, signal })).length > 0
@@ -281,7 +285,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     ownClient: true,
     handle: async ({ caller, client, params, body, signal }) => {
       const items = await client.queue(params.text('name')).pop({ ...body, signal })
-      if (!caller.isValid()) await Promise.all(items.map(async item => { await item.release({ untried: true }) }))
+      if (!caller.isValid()) await Promise.all(items.map(async item => { await TakenItem.giveBack(item) }))
       checkStillValid({ caller })
       const taken = items.map(item => ({ ...toItemJson(item), key: item.key, errors: item.errors.map(toFailureJson) }))
       const first = items.at(0)
@@ -334,7 +338,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     summary: 'Return items to their places in the queue',
     headers: namesGroup,
     body: held.extend({
-      untried: z.boolean().default(false).describe('This attempt does not count'),
+      untried: z.boolean().default(false).describe('This attempt does not count towards maxAttempts, but towards the rate'),
       delay: durationSchema().optional().describe('Time in ms until the items can be taken again')
     }),
     answers: settled,

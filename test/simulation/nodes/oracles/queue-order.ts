@@ -1,4 +1,5 @@
 import { byteString, prefixEnd } from '../../../../src/base/bytes.js'
+import { hasSet, NEEDED_SETS } from '../../../../src/base/command-set.js'
 import { decodeDeadRules } from '../../../../src/kv/rules/queue-dead-rows.js'
 import { decodeExtras, decodeLimits, decodeNotes } from '../../../../src/kv/rules/queue-extras.js'
 import { decodeLink } from '../../../../src/kv/rules/queue-link-rows.js'
@@ -26,8 +27,10 @@ export class QueueOrder extends NodeOracle {
   private readonly keys: QueueKeys
   /** The items after the last command that changed the queue, for each group. */
   private readonly known = new Map<LogReplay, Items>()
-  /** The items that have a key and are not dead, in the order of their pushes or their retries, for each group. */
+  /** The items that hold a key or wait for it, in the order in which they began to, for each group. */
   private readonly keyed = new Map<LogReplay, readonly number[]>()
+  /** The items whose take under set 16 has freed a pending id, for each group. */
+  private readonly recurring = new Map<LogReplay, Set<number>>()
 
   constructor (world: OracleWorld, private readonly queue: string) {
     super(world)
@@ -56,12 +59,18 @@ export class QueueOrder extends NodeOracle {
     }
     this.checkPendingIds(step, before, after, at)
     this.checkTakes(replay, command, before, after, at)
-    this.checkPushes(step, after, this.checkKeys(replay, after, at), at)
+    this.checkPushes(step, after, this.checkKeys(replay, before, after, at), at)
   }
 
   /** Returns the items that have another one with their key before them. */
-  private checkKeys (replay: LogReplay, items: Items, at: string): Set<number> {
-    const living = [...items].filter(([, { key, table }]) => key !== undefined && table !== 'dead').map(([sequence]) => sequence)
+  private checkKeys (replay: LogReplay, before: Items, items: Items, at: string): Set<number> {
+    const [recurring, hasRule] = [this.recurring.getOrInsert(replay, new Set()), hasSet(replay, NEEDED_SETS.heldKeys)]
+    for (const [sequence, { pendingId }] of before) {
+      if (hasRule && pendingId !== undefined && items.get(sequence)?.table === 'taken') recurring.add(sequence)
+    }
+    const holdsKey = (sequence: number): boolean => hasRule && !recurring.has(sequence) && this.keyed.get(replay)?.includes(sequence) === true
+    const living = [...items].filter(([sequence, { key, table }]) => key !== undefined && (table !== 'dead' || holdsKey(sequence)))
+      .map(([sequence]) => sequence)
     const order = [...new Set([...this.keyed.get(replay) ?? [], ...living.sort((a, b) => a - b)])].filter(sequence => living.includes(sequence))
     this.keyed.set(replay, order)
     const blocked = new Set<number>()

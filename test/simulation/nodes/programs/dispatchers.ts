@@ -24,7 +24,7 @@ class Ledger {
   readonly finished = new Map<string, number>()
   /** The sequences whose waits an operator may have ended. */
   readonly promoted = new Set<number>()
-  /** The takes that may have been given back untried, as `token value`. They do not count towards the rate. */
+  /** The takes that may have been given back untried, as `token value`. Before set 16, they do not count towards the rate. */
   readonly untried = new Set<string>()
   /** Since when the rate limit certainly holds. */
   limitedSince = Infinity
@@ -220,7 +220,7 @@ export class Dispatchers extends Program {
         const until = this.now + this.atLeast(delay)
         const { taken } = kv.queue(JOBS)
         const untried = dice >= 0.82 && dice < 0.9
-        if (untried) ledger.untried.add(`${item.token} ${text.decode(item.value)}`)
+        if (untried && this.world.plan.older.length > 0) ledger.untried.add(`${item.token} ${text.decode(item.value)}`)
         if (dice < 0.82) await taken.fail(item.token, item.sequence, new Error('later'), { delay })
         else await taken.release(item.token, [item.sequence], { delay, untried })
         ledger.waits.push({ value: text.decode(item.value), token: item.token, until })
