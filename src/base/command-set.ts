@@ -48,6 +48,7 @@ export const NEEDED_SETS = {
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
   boundedCounters: 15, offers: 15,
   exactExpiry: 16,
+  notedJumps: 16,
   heldTickets: 16,
   freedIds: 16, heldKeys: 16, urgentPushes: 16, unseenRefunds: 16
 } as const

@@ -116,7 +116,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
       if (absorbed === true) raiseAbsorbed(view, revision - 1)
       if (sequences === true) raiseFloor(view, revision, revision)
       if (hasSet(context, NEEDED_SETS.keyFloors)) {
-        if (sequences === true) jumpVersions(view, revision)
+        if (sequences === true) jumpVersions(view, revision, context, revision)
         // A migration has replayed deletions with the oldest rules.
         else if (absorbed !== true) raiseKeyFloor(view, 'deleted', revision)
       }
@@ -129,7 +129,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     write: (out, { above }) => out.byte(112).number(above),
     read: { 112: input => ({ type: 'jump-versions', above: input.number() }) },
     run: (view, { above }, context) => {
-      jumpVersions(view, above)
+      jumpVersions(view, above, context)
       return written(context)
     }
   },

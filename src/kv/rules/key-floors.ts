@@ -1,6 +1,7 @@
 import { concat, hasPrefix, utf8Bytes } from '../../base/bytes.js'
 import { Reader, u64, Writer } from '../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
+import { decodeJumps, encodeJumps } from '../commands/jumps.js'
 import { CRON_ROOT } from '../commands/kv-types.js'
 import type { CommandContext, KeyFloors, View } from '../commands/kv-types.js'
 
@@ -18,6 +19,8 @@ const CRON_JOBS = utf8Bytes(`${CRON_ROOT}job/`)
 
 /** Covers the writes that have no revision of their own. One command can write a key many times. */
 const MARGIN = 1_000_000_000
+/** A merge that keeps failing jumps at each attempt. */
+const MAX_JUMPS = 1_000
 
 export function decodeFloors (value: Uint8Array | undefined): KeyFloors {
   if (value === undefined) return NO_FLOORS
@@ -48,11 +51,18 @@ export function noteDeleted (view: View, key: Uint8Array, version: number, conte
   if (hasUniqueVersions(key) && hasSet(context, NEEDED_SETS.keyFloors)) raiseKeyFloor(view, 'deleted', version)
 }
 
-/** Makes the next version of each key higher than `above`, and than all versions that this group has used. */
-export function jumpVersions (view: View, above: number): void {
+/**
+ * Makes the next version of each key higher than `above`, and than all versions that this group has used. Notes the jump for the readers
+ * of configurations and event logs. `to` is the revision after the command.
+ */
+export function jumpVersions (view: View, above: number, context: CommandContext, to = context.revision): void {
   const { deleted, jumped } = view.floors
   const reached = Math.max(deleted, jumped, view.revision)
-  raiseKeyFloor(view, 'jumped', above > reached ? above : reached + MARGIN)
+  const floor = above > reached ? above : reached + MARGIN
+  raiseKeyFloor(view, 'jumped', floor)
+  if (!hasSet(context, NEEDED_SETS.notedJumps)) return
+  const jumps = [...decodeJumps(view.record('answer', JUMPS_KEY)), { from: context.revision, to, floor }]
+  view.putRecord('answer', JUMPS_KEY, encodeJumps(jumps.slice(-MAX_JUMPS)))
 }
 
 /**

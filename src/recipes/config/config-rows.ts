@@ -105,3 +105,6 @@ const ROOT = Buffer.from('\0config/')
 
 /** Returns whether a key begins like the rows of configurations. */
 export const isOfConfig = (key: Uint8Array): boolean => hasPrefix(key, ROOT)
+
+/** Returns whether a row has the current value of a key of a configuration. */
+export const isConfigHead = (key: Uint8Array): boolean => isOfConfig(key) && key[key.indexOf(0, 1) + 1] === 'k'.charCodeAt(0)

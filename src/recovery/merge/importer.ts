@@ -2,6 +2,7 @@ import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { equalBytes } from '../../base/bytes.js'
 import { decodeKvResult, encodeKvCommand } from '../../kv/index.js'
 import { hasUniqueVersions } from '../../kv/rules/key-floors.js'
+import { isConfigHead } from '../../recipes/config/config-rows.js'
 import { isConflict, planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { twinsIn } from './other-appends.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
@@ -90,11 +91,12 @@ export async function jumpVersions ({ propose }: Pick<ImporterPorts, 'propose'>,
 }
 
 /** Gives a key of this group its next version, if the other group has had the present one for a value that may differ. */
-async function rewriteAmbiguous ({ own, propose }: ImporterPorts, rows: readonly KvRow[], areTwins: AreTwins): Promise<void> {
+async function rewriteAmbiguous ({ own, propose, commandSet }: ImporterPorts, rows: readonly KvRow[], areTwins: AreTwins): Promise<void> {
   const commands: Uint8Array[] = []
   for (const row of rows) {
     const { key, value, version } = row
-    const here = hasUniqueVersions(key) ? await own(key) : undefined
+    const isVersioned = hasUniqueVersions(key) || (hasSet({ commandSet }, NEEDED_SETS.notedJumps) && isConfigHead(key))
+    const here = isVersioned ? await own(key) : undefined
     if (here === undefined || here.version > version || (here.version === version && equalBytes(here.value, value))) continue
     // Some twins are known only while both are unchanged.
     if (areTwins(here, row) && !areTwins({ ...here, modRevision: Infinity }, row)) continue
