@@ -21,6 +21,7 @@ import { MAX_QUEUE_ITEMS, queueKeys } from '../rules/queue-rows.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
 import { semaphorePrefix } from '../../recipes/shared/names.js'
 import { ChangeWaits } from './change-waits.js'
+import { readExpiredRows } from './expired-rows.js'
 import { LeaderWaits } from './leader-waits.js'
 import { ListViews, lostViewError } from './list-views.js'
 import { presentRow } from './local-kv.js'
@@ -119,7 +120,18 @@ export class MemberQueries {
       return { rows, refused: [], revision, age }
     },
     rows: async (query, options, sender) => await this.#rows(query, options, sender),
-    changes: async (query, options, sender) => await this.#polled(query, sender, async () => await this.#changes(query, options, sender)),
+    changes: async (query, options, sender) => await this.#polled(query, sender, async () => {
+      const page = await this.#changes(query, options, sender)
+      const { span, expiredFrom } = query
+      if (expiredFrom === undefined || page.compacted !== undefined) return page
+      const { kv, expiredAt } = await this.init.kv.readable(STALE, options, span)
+      if (expiredAt === undefined) return page
+      const { group } = this.init.member
+      const expired = await this.#longPages.run(async () => await readExpiredRows(kv, span, expiredFrom, expiredAt, this.init.share))
+      this.#checkStillOpen(group)
+      sender?.check()
+      return { ...page, expired }
+    }),
     keepAlive: async (query, options, sender) => {
       const arrivedAt = this.init.node.clock.now()
       if (sender !== undefined) this.init.workers.serves(sender.by)

@@ -265,8 +265,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
       mirrors: base.#mirrors ??= new OpenMirrors(namespace, base.context, async signal => await base.latestRevision({ signal })),
       latestRevision: async signal => await this.latestRevision({ signal }),
       pages: (consistency, signal) => KvHandle.pagesOf(this, { prefix, consistency, signal }),
-      firstChange: async (revision, signal) =>
-        await this.ask({ type: 'changes', span, position: { revision, skip: 0 }, waitMs: 0, maxBytes: 1 }, { signal }),
+      firstChange: async (revision, expiredFrom, signal) =>
+        await this.ask({ type: 'changes', span, position: { revision, skip: 0 }, waitMs: 0, maxBytes: 1, expiredFrom }, { signal }),
       watch: (revision, ending, onPoll) => new KvWatch({
         namespace, revision, clock, random, log, signals: [ending],
         poll: async (position, signal, progress) => {

@@ -42,6 +42,9 @@ export function laterPosition (position: WatchPosition, revision: number): Watch
 /** A row with the ms that its key has left, if it has a ttl. */
 export interface RowWithTtl extends KvRow { readonly ttl?: number }
 
+/** Rows without their values, which have expired and are not deleted yet. `next` is the position after them. */
+export interface ExpiredRows { readonly rows: readonly KvRow[], readonly more: boolean, readonly next: Uint8Array }
+
 export interface LeaseTtl {
   readonly id: number
   /** Time to live in ms. 0: the lease does not exist. */
@@ -96,10 +99,14 @@ export interface Queries {
    * Changes in a span of keys, from a position on. Waits up to `waitMs` if there are none. The first change may be the rest of a revision.
    */
   changes: {
-    asks: { readonly span: KeySpan, readonly position: WatchPosition, readonly waitMs: number, readonly maxBytes: number }
+    asks: {
+      readonly span: KeySpan, readonly position: WatchPosition, readonly waitMs: number, readonly maxBytes: number
+      /** Also asks for the expired rows of the span, from this position on. The first position is empty. */
+      readonly expiredFrom?: Uint8Array | undefined
+    }
     answer:
       | { readonly compacted: number }
-      | { readonly compacted?: undefined, readonly changes: readonly KvChange[], readonly next: WatchPosition }
+      | { readonly compacted?: undefined, readonly changes: readonly KvChange[], readonly next: WatchPosition, readonly expired?: ExpiredRows }
   }
   /**
    * The result has the same order as the request. With `bare`, the ids up to the absorbed revision count as ended. So does a lease that has

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkChanges, checkRows } from './answers.js'
 import { decodeConsistency, encodeConsistency, requireField } from './requests.js'
+import { copyOf, isBefore } from '../../base/bytes.js'
 import { claimsField } from '../../base/lease-claim.js'
 import { decodeJumps, encodeJumps } from '../../kv/commands/jumps.js'
 import type { Answer, Freshness, Query, QueryType, RequiredFreshness, RowWithTtl, WaitType } from './queries.js'
@@ -106,19 +107,24 @@ const rows: QueryCodec<'rows'> = {
 function ttlsField (ttls: boolean | undefined): { ttls?: true } { return ttls === true ? { ttls } : {} }
 
 const changes: QueryCodec<'changes'> = {
-  encodeRequest: ({ span, position: { revision, skip }, waitMs, maxBytes }) => ({
-    changes: { ...encodeSpan(span), revision, skip, waitMs: Math.ceil(waitMs), maxBytes }
+  encodeRequest: ({ span, position: { revision, skip }, waitMs, maxBytes, expiredFrom }) => ({
+    changes: { ...encodeSpan(span), revision, skip, waitMs: Math.ceil(waitMs), maxBytes, expiredFrom: expiredFrom as Bytes | undefined }
   }),
   decodeRequest: ({ changes }) => {
     if (changes === undefined) return undefined
-    const { revision, skip, waitMs, maxBytes } = changes
-    return { type: 'changes', span: decodeSpan(changes), position: { revision, skip }, waitMs, maxBytes }
+    const { revision, skip, waitMs, maxBytes, expiredFrom } = changes
+    return { type: 'changes', span: decodeSpan(changes), position: { revision, skip }, waitMs, maxBytes, expiredFrom }
   },
-  encodeResponse: answer => answer.compacted !== undefined
-    ? { changeList: { changes: [], next: 0, nextSkip: 0, compacted: answer.compacted } }
-    : { changeList: { changes: answer.changes.flatMap(writeChange), next: answer.next.revision, nextSkip: answer.next.skip } },
+  encodeResponse: answer => {
+    if (answer.compacted !== undefined) return { changeList: { changes: [], next: 0, nextSkip: 0, compacted: answer.compacted } }
+    const { changes, next, expired } = answer
+    const changeList = { changes: changes.flatMap(writeChange), next: next.revision, nextSkip: next.skip }
+    if (expired === undefined) return { changeList }
+    const rowList = { rows: expired.rows.map(writeRow), more: expired.more }
+    return { changeList: { ...changeList, nextExpired: expired.next as Bytes }, rowList }
+  },
   decodeResponse: (response, peer, query) => {
-    const { changes, next, nextSkip, compacted } = requireField(response.changeList, 'changes', peer)
+    const { changes, next, nextSkip, compacted, nextExpired } = requireField(response.changeList, 'changes', peer)
     if (compacted !== undefined) {
       // This response ends the watch, so the requested revision must really be compacted.
       if (compacted < query.position.revision) throw wrong(peer, 'a compaction that does not include the requested revision')
@@ -126,7 +132,11 @@ const changes: QueryCodec<'changes'> = {
     }
     const answer = { changes: readChanges(changes), next: { revision: next, skip: nextSkip } }
     checkChanges(answer.changes, answer.next, query)
-    return answer
+    if (nextExpired === undefined) return answer
+    const { rows, more } = requireField(response.rowList, 'expired rows', peer)
+    // A page that claims more rows but does not move on would loop forever.
+    if (more && !isBefore(query.expiredFrom ?? nextExpired, nextExpired)) throw wrong(peer, 'expired rows that do not continue the last page')
+    return { ...answer, expired: { rows: rows.map(readRow), more, next: copyOf(nextExpired) } }
   }
 }
 

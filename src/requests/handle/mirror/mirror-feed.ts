@@ -41,8 +41,8 @@ export interface MirrorSource {
   readonly latestRevision: (signal: AbortSignal) => Promise<number>
   readonly pages: (consistency: LoadConsistency, signal: AbortSignal) => AsyncIterable<Pick<Page, 'rows' | 'revision'>>
   readonly watch: (revision: number, signal: AbortSignal, onPoll: OnPoll) => Watch
-  /** Asks for the first change from a revision on, and does not wait for one. */
-  readonly firstChange: (revision: number, signal: AbortSignal) => Promise<Answer<'changes'>>
+  /** Asks for the first change from a revision on, and does not wait for one. Also asks for the expired rows. */
+  readonly firstChange: (revision: number, expiredFrom: Uint8Array, signal: AbortSignal) => Promise<Answer<'changes'>>
 }
 
 export interface MirrorFeedInit<V> extends MirrorRowsInit<V>, MirrorSource {
@@ -173,7 +173,11 @@ export class MirrorFeed<V> {
     if (clusterId() === undefined && consistency !== 'stale') await latestRevision(signal)
     const startedAt = momentOf(clock)
     const rows = new MirrorRows(this.init, clusterId())
-    for await (const page of pages(consistency, signal)) await rows.apply(page.rows, page.revision)
+    for await (const page of pages(consistency, signal)) {
+      await rows.apply(page.rows, page.revision)
+      // A list leaves out the expired keys.
+      rows.dropExpired(undefined, page.revision)
+    }
     if (clusterId() !== rows.clusterId) return false
     signal.throwIfAborted()
     this.#rows = rows
@@ -206,7 +210,7 @@ export class MirrorFeed<V> {
     })
     for (;;) {
       const events = await changes.nextBatch()
-      await rows.apply(events.map(({ key, row }) => ({ key, value: row?.value })), events[events.length - 1].revision)
+      await rows.apply(events.map(({ key, row }) => row ?? { key }), events[events.length - 1].revision)
       this.#wake()
     }
   }
@@ -234,7 +238,8 @@ export class MirrorFeed<V> {
 
   /**
    * Resolves when the rows have reached a revision. That may be one of other keys, of which a watch says nothing, so it asks for the next
-   * change of its own keys. A group without writes needs no such request. Also resolves when the rows are replaced or dropped.
+   * change of its own keys. The response also names the keys that have expired, whose deletion may come much later. A group without writes
+   * needs no such request. Also resolves when the rows are replaced or dropped.
    */
   async #catchUp (rows: MirrorRows<V>, revision: number, signal: AbortSignal): Promise<void> {
     const { random, firstChange } = this.init
@@ -243,14 +248,15 @@ export class MirrorFeed<V> {
       signal.throwIfAborted()
       this.#checkGroup(rows)
       rows.reach(this.#watched())
-      if (rows.revision >= revision) return
+      if (rows.checkedRevision >= revision) return
       const from = rows.revision + 1
-      const answer = await firstChange(from, signal)
+      const answer = await firstChange(from, rows.expiredFrom, signal)
       signal.throwIfAborted()
       this.#checkGroup(rows)
       // A watch that waits survives a compaction, so it decides whether there is a gap.
       if (answer.compacted === undefined) rows.reach((answer.changes[0] ?? answer.next).revision - 1)
-      if (rows.revision < from) await this.#nextChange(backoff.next(), signal)
+      if (rows.revision >= revision) rows.dropExpired(answer.compacted === undefined ? answer.expired : undefined, revision)
+      else if (rows.revision < from) await this.#nextChange(backoff.next(), signal)
     }
   }
 

@@ -2852,6 +2852,7 @@ export interface Changes {
   skip: number
   waitMs: number
   maxBytes: number
+  expiredFrom?: Uint8Array
 }
 
 export namespace Changes {
@@ -2878,6 +2879,10 @@ export namespace Changes {
 
     if ((obj.maxBytes != null && obj.maxBytes !== 0)) {
       w.varint(48, obj.maxBytes >>> 0)
+    }
+
+    if (obj.expiredFrom != null) {
+      w.bytes(58, obj.expiredFrom)
     }
   }
 
@@ -2916,6 +2921,10 @@ export namespace Changes {
           obj.maxBytes = (reader.varint ?? reader.wrongType()) >>> 0
           break
         }
+        case 7: {
+          obj.expiredFrom = reader.bytes()
+          break
+        }
       }
     }
 
@@ -2936,6 +2945,7 @@ export interface ChangeList {
   next: number
   nextSkip: number
   compacted?: number
+  nextExpired?: Uint8Array
 }
 
 export namespace ChangeList {
@@ -2956,6 +2966,10 @@ export namespace ChangeList {
 
     if (obj.compacted != null) {
       w.varint(32, obj.compacted)
+    }
+
+    if (obj.nextExpired != null) {
+      w.bytes(42, obj.nextExpired)
     }
   }
 
@@ -2986,6 +3000,10 @@ export namespace ChangeList {
         }
         case 4: {
           obj.compacted = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 5: {
+          obj.nextExpired = reader.bytes()
           break
         }
       }
