@@ -5,7 +5,7 @@ import { systemClock } from './base/async/clock.js'
 import { rethrowFor, traceCalls } from './base/caller-stack.js'
 import { isBytes } from './base/realms.js'
 import { InvalidArgumentError, isError, MembershipError, UnavailableError } from './errors.js'
-import { checkBoolean, checkOptions } from './base/arguments.js'
+import { checkBoolean, checkObject, checkOptions } from './base/arguments.js'
 import { checkBackupTarget, resolveBackupOptions } from './api/backup-options.js'
 import { checkAddresses } from './api/address.js'
 import { loadNodeKey, openNodeStore } from './storage/index.js'
@@ -89,6 +89,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
 /** Does the work of {@link createNode}, for the callers in this package that need the inner parts of the node. */
 export async function startNode (options: CreateNodeOptions): Promise<InProcessNode> {
   checkOptions(options, OPTIONS, 'the options of createNode')
+  checkObject(options.libp2p, 'libp2p')
   checkOperatorToken(options.operatorToken)
   const announce = checkAddresses(options.announce ?? [], 'announce')
   const useMdns = checkBoolean(options.mdns, false, 'mdns')

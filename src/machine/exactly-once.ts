@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { InvalidArgumentError } from '../errors.js'
+import { checkOptions } from '../base/arguments.js'
 import { copyOf } from '../base/bytes.js'
 import { isBytes } from '../base/realms.js'
 import { CodecError, Reader, Writer } from '../base/codec.js'
@@ -144,7 +145,9 @@ export class ExactlyOnce implements StateMachine {
   /** Covers the sessions, too. Undefined if the machine has no `digest`. */
   readonly digest?: (() => Promise<Uint8Array>) | undefined
 
-  constructor (machine: StateMachine, { sessions = 10_000, answers = 256 }: ExactlyOnceOptions = {}) {
+  constructor (machine: StateMachine, options: ExactlyOnceOptions = {}) {
+    checkOptions(options, ['sessions', 'answers'], 'the options of ExactlyOnce')
+    const { sessions = 10_000, answers = 256 } = options
     if (machine.appliedIndex !== undefined) {
       throw new TypeError(
         'ExactlyOnce needs a machine without durable state of its own (appliedIndex): ' +

@@ -39,7 +39,7 @@ const STREAMS_PART = 1 / 2
  */
 export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {}): Promise<HttpServer> {
   checkIsObject(given)
-  checkOptions({ ...given }, ['host', 'port', 'tls', 'tlsFiles', 'metricsOnly', ...GATEWAY_OPTIONS], 'the options of serveHttp')
+  checkOptions(given, ['host', 'port', 'tls', 'tlsFiles', 'metricsOnly', ...GATEWAY_OPTIONS], 'the options of serveHttp')
   const { host = '127.0.0.1', port = 0, tls, tlsFiles, metricsOnly = false, ...options } = given
   // Any other value would give a scraper's secret the whole API.
   if (typeof metricsOnly !== 'boolean') throw new InvalidArgumentError('The option metricsOnly of serveHttp must be true or false')

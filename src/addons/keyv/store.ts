@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { printAs } from '../../base/print-as.js'
-import { checkBoolean, checkOptions, quote } from '../../base/arguments.js'
+import { checkBoolean, checkOptions, describe, quote } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkHandle } from '../../recipes/shared/check-handle.js'
 import { checkName } from '../../recipes/shared/names.js'
@@ -85,6 +85,7 @@ export class RaftmeshStore extends EventEmitter {
 
   /** Writes a value. The group deletes it after `ttl` ms. */
   async set (key: string, value: string, ttl?: number): Promise<void> {
+    if (typeof (ttl ?? 0) !== 'number') throw new InvalidArgumentError(`The ttl of Keyv must be a number of ms, got ${describe(ttl)}`)
     // For Keyv 5, 0 and Infinity mean no expiry, and a negative ttl means that the value has expired.
     const expires = typeof ttl === 'number' && ttl !== 0 && ttl !== Infinity
     await this.#handle.set(this.#keyOf(key), value, { ttl: expires ? Math.min(Math.max(1, ttl), MAX_KEY_TTL) : undefined })

@@ -1,6 +1,6 @@
 import { raceSignal } from 'race-signal'
-import { CompactedError, DiskFullError, NotFoundError, UnavailableError } from '../../errors.js'
-import { checkBoolean, checkNumber, checkOptions, checkSignal } from '../../base/arguments.js'
+import { CompactedError, DiskFullError, InvalidArgumentError, NotFoundError, UnavailableError } from '../../errors.js'
+import { checkBoolean, checkNumber, checkOptions, checkSignal, describe } from '../../base/arguments.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { majority } from '../../raft/quorum.js'
 import { isTransient } from '../../base/failures.js'
@@ -120,6 +120,7 @@ export class PoolAdmin {
   async list (options: PoolListOptions = {}): Promise<PoolPlacement[]> {
     checkOptions(options, ['after', 'limit', 'signal'], 'the options of list')
     const limit = checkNumber(options.limit, MAX_LISTED, 'limit', { min: 1, max: MAX_LISTED, integer: true })
+    if (typeof (options.after ?? '') !== 'string') throw new InvalidArgumentError(`after must be a name, got ${describe(options.after)}`)
     const after = options.after === undefined ? undefined : PLACEMENTS + options.after
     await this.init.whenServing?.(options)
     const listed: PoolPlacement[] = []

@@ -1,7 +1,7 @@
 import { withSummary } from '../../base/print-as.js'
 import { resolveKeyRing } from '../../api/options.js'
 import { openBackupStore } from '../store/index.js'
-import { checkOptions } from '../../base/arguments.js'
+import { checkObject, checkOptions } from '../../base/arguments.js'
 import { checkProtections } from '../../api/protections.js'
 import type { JoinOptions } from '../../api/api.js'
 import type { BackupHeader } from '../backup-file.js'
@@ -48,6 +48,7 @@ export interface Backups {
  */
 export function openBackups (place: string, options: OpenBackupsOptions = {}): Backups {
   checkOptions(options, ['encryptionKey', 'env'], 'the options of openBackups')
+  checkObject(options.env, 'env')
   checkProtections(options)
   const keys = resolveKeyRing(options.encryptionKey)
   const store = openBackupStore(place, options)

@@ -1,6 +1,6 @@
 import { ConflictError, InvalidArgumentError, NotFoundError, QuotaExceededError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
-import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { checkInteger, checkObject, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { checkConditions } from '../../base/conditions.js'
 import { checkList } from '../../base/list-limits.js'
 import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
@@ -157,11 +157,13 @@ export class Config {
     return row && this.#entry(row, await this.#jumpsFor([row], options))
   }
 
-  async list ({ prefix = '', ...options }: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
+  async list (options: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
+    checkObject(options, 'the options of list')
+    const { prefix = '', ...read } = options
     const entries: ConfigEntry[] = []
     let revision = 0
-    for await (const page of this.#context.pagesOf({ ...options, prefix: this.#heads(prefix) })) {
-      const jumps = await this.#jumpsFor(page.rows, options)
+    for await (const page of this.#context.pagesOf({ ...read, prefix: this.#heads(prefix) })) {
+      const jumps = await this.#jumpsFor(page.rows, read)
       entries.push(...page.rows.flatMap(row => this.#entry(row, jumps) ?? []))
       revision = page.revision
     }
@@ -169,9 +171,9 @@ export class Config {
   }
 
   /** Returns the versions that are kept, newest first. Also works for deleted keys. */
-  async history (
-    key: string, { limit = Infinity, ...options }: { limit?: number | undefined } & ReadOptions = {}
-  ): Promise<ConfigVersion[]> {
+  async history (key: string, reading: { limit?: number | undefined } & ReadOptions = {}): Promise<ConfigVersion[]> {
+    checkObject(reading, 'the options of history')
+    const { limit = Infinity, ...options } = reading
     if (limit !== Infinity) checkInteger(limit, 1, Number.MAX_SAFE_INTEGER, 'limit')
     const versions: ConfigVersion[] = []
     const rows = scanRows(this.#context.kv, { ...options, prefix: this.#keys.history(key), reverse: true, limit: Math.min(limit, 1_000) })
@@ -330,6 +332,7 @@ function toVersion (count: number, { modRevision, value }: Row, jumps: readonly 
 function checkMetadata (metadata: unknown = {}): ConfigMetadata {
   const isObject = typeof metadata === 'object' && metadata !== null
   const given = isObject ? Object.fromEntries(Object.entries(metadata).filter(([, field]) => field !== undefined)) : undefined
-  if (isMetadata(given)) return given
-  throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
+  if (!isMetadata(given)) throw new InvalidArgumentError(`metadata must be an object whose values are strings, got ${describe(metadata)}`)
+  checkObject(metadata, 'metadata')
+  return given
 }

@@ -77,6 +77,7 @@ export function election (context: RecipeContext, name: string): Election {
       return new HeldLeadership(context, name, await takeTurn(context, queue, { value: bytes, permits: 1 }, options))
     },
     async leader (options = {}) {
+      checkSignal(options, 'leader')
       const first = await queue.first(options)
       return leaderOf(first === undefined ? [] : [first])
     },

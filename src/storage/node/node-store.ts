@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { Level } from 'level'
 import { printAs } from '../../base/print-as.js'
 import { InvalidArgumentError, StoreIdentityError, StoreInUseError, StorePoisonedError } from '../../errors.js'
-import { checkDuration } from '../../base/arguments.js'
+import { checkDuration, checkOptions, quote } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { openToOthers } from '../../base/owner-only.js'
 import { shell } from '../../base/shell.js'
@@ -256,6 +256,9 @@ export class NodeStore implements AsyncDisposable {
  * @throws InvalidArgumentError if the path is not a directory, or other users may read it
  */
 export async function openNodeStore (dataDir: string, options?: NodeStoreOptions): Promise<NodeStore> {
+  checkOptions(options, ['peerId', 'waitForDataDir', 'signal'], 'the options of openNodeStore')
+  // It is stored, and a node with another id could never open the directory.
+  if (typeof (options?.peerId ?? '') !== 'string') throw new InvalidArgumentError(`peerId must be a string, got ${quote(options?.peerId)}`)
   const waitMs = checkDuration(options?.waitForDataDir, 0, 'waitForDataDir', { min: 0, max: 24 * 3_600_000 })
   // The path is resolved once, because the program may change its working directory during the wait.
   const path = resolve(dataPath(dataDir))

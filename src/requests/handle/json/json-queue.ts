@@ -1,6 +1,6 @@
 import { withSummary } from '../../../base/print-as.js'
 import { formatConverted, parseJson } from '../../../base/json.js'
-import { describe } from '../../../base/arguments.js'
+import { checkObject, describe } from '../../../base/arguments.js'
 import { InvalidArgumentError } from '../../../errors.js'
 import { consume } from '../../../recipes/queue/queue-consumer.js'
 import { describeItem } from '../../../recipes/queue/queue-operations.js'
@@ -116,7 +116,9 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
       await codec.decodeField(entry, 'value', itemName(entry.sequence)))),
     pop: async options => await Promise.all((await queue.pop(options)).map(toItem)),
     peek: async options => await Promise.all((await queue.peek(options)).map(toEntry)),
-    consume: async (handler, { onError, ...options } = {}) => {
+    consume: async (handler, given = {}) => {
+      checkObject(given, 'the options of consume')
+      const { onError, ...options } = given
       checkFunction(handler, 'The handler of consume')
       if (onError !== undefined) checkFunction(onError, 'onError')
       const parsed = new WeakMap<QueueItem, JsonQueueItem<T>>()
