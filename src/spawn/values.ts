@@ -4,7 +4,7 @@ import { isPeerId, isPrivateKey } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
 import { copyOf } from '../base/bytes.js'
-import { isBytes, isMap } from '../base/realms.js'
+import { isBytes, isDate, isMap, isPromise } from '../base/realms.js'
 import * as errors from '../errors.js'
 import * as requestErrors from '../base/request-errors.js'
 import * as retries from '../requests/protocol/retry.js'
@@ -52,6 +52,10 @@ export function pack (value: unknown, own: PackOwn, depth = 0): unknown {
   if (isPeerId(value)) return tagged('peer', value.toString())
   if (isMultiaddr(value)) return tagged('address', value.toString())
   if (isPrivateKey(value)) return tagged('key', privateKeyToProtobuf(value))
+  // These keep their kind, so that the other side refuses them in the place of options.
+  if (isDate(value)) return tagged('date', value.getTime())
+  if (isMap(value)) return tagged('map', inner([...value]))
+  if (isPromise(value)) return tagged('promise', undefined)
   const packed = Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]))
   const inherited = inheritedOf(value)
   return inherited === undefined ? packed : tagged('heir', [packed, inner(inherited)])
@@ -113,6 +117,9 @@ export function unpack (value: unknown, own: UnpackOwn): unknown {
     case 'peer': return peerIdFromString(payload as string)
     case 'address': return multiaddr(payload as string)
     case 'key': return privateKeyFromProtobuf(payload as Uint8Array)
+    case 'date': return new Date(payload as number)
+    case 'map': return new Map(unpack(payload, own) as Array<[unknown, unknown]>)
+    case 'promise': return Promise.resolve()
     default: return own(kind, payload)
   }
 }

@@ -35,7 +35,7 @@ import { checkExpectedIndex } from '../../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { copyResponseBytes, freeWhenWritten } from '../../wire/index.js'
 import { reasonOf } from '../../base/failures.js'
-import { checkOptions, checkSignal } from '../../base/arguments.js'
+import { checkObject, checkOptions, checkSignal } from '../../base/arguments.js'
 import { printAs } from '../../base/print-as.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -374,7 +374,9 @@ export class Client extends AdminHandle implements ClientApi {
     return await this.#requests.request('ready', { ready: { group: true } }, read, { signal })
   }
 
-  async ready ({ member, ...options }: ReadyOptions & { member?: PeerId | string } = {}): Promise<void> {
+  async ready (given: ReadyOptions & { member?: PeerId | string } = {}): Promise<void> {
+    checkObject(given, 'the options of ready')
+    const { member, ...options } = given
     const { timeoutMs, signal, onProgress } = checkReady(options)
     const { clock, namespace } = this.#init
     let latest: { missing: string, at: number } | undefined

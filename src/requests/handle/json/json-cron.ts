@@ -1,3 +1,4 @@
+import { checkObject } from '../../../base/arguments.js'
 import { withSummary } from '../../../base/print-as.js'
 import { checkFunction } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
@@ -17,6 +18,7 @@ export function jsonCron<T, Input> (codec: JsonCodec<T>, cron: CronApi): JsonCro
     trigger: cron.trigger.bind(cron),
     add: async (job, options) => await toJob(await cron.add({ ...job, data: await toText(job?.name, job?.data) }, options)),
     update: async (name, changes, options) => {
+      checkObject(changes, 'the changes of a job')
       const data = changes?.data === undefined ? undefined : await toText(name, changes.data)
       return await toJob(await cron.update(name, { ...changes, data }, options))
     },
