@@ -7,7 +7,7 @@ import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
 import { asClause } from '../../base/as-clause.js'
 import { countCleanUps, disposeInTime, noteCleanUp } from '../shared/clean-up.js'
-import { hasMoved, keyInGroup, nameHolder } from '../shared/granting-group.js'
+import { hasMoved, keyInGroup, nameHolder, ticketChecks } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -57,6 +57,9 @@ export class Ticket implements HeldPosition {
     readonly token: number, readonly isRole: boolean
   ) {
     nameHolder(lease, what)
+    ticketChecks.set(lease, () => {
+      this.#checkKey().catch((error: unknown) => { context.log('the key of %s is not checked: %s', this.label, messageOf(error)) })
+    })
     context.work?.add(this)
   }
 
@@ -110,6 +113,14 @@ export class Ticket implements HeldPosition {
     this.#check()
     this.#ended.abort(() => new LockLostError(`${this.what} was given up`))
     await revokeSoon(this.context, this.lease)
+  }
+
+  /** Before command set 16, a program can delete the key, or take it from its lease. */
+  async #checkKey (): Promise<void> {
+    const { row } = await this.context.kv.read(this.key, { signal: this.lease.signal })
+    if (row?.createRevision === this.token && row.lease !== 0) return
+    this.#ended.abort(() => new LockLostError(`${this.what} is lost, because its key was changed. Another process may hold it now`))
+    await this.giveUp()
   }
 
   /** Makes the lease check the clock. After a pause of the process, its timer may not have fired yet. */

@@ -22,6 +22,9 @@ export function nameHolder (lease: Lease, name: string): void { holderNames.set(
 
 export const holderNameOf = (lease: Lease): string => holderNames.get(lease) ?? `the holder of lease ${lease.id}`
 
+/** The holders of tickets. Each is called after a renewal by a leader of 0.8.0, which does not check that the ticket is still there. */
+export const ticketChecks = new WeakMap<Lease, () => void>()
+
 /** Returns whether the handle now uses the group `present`, which is not the one of this lease. */
 export function hasMoved ({ clusterId }: OfGroup, present: string | undefined): boolean {
   return clusterId !== undefined && present !== undefined && clusterId !== present

@@ -32,8 +32,8 @@ export interface RenewedLease extends ClaimedLease {
   readonly ttl: number
   /** Returns the time until which the lease certainly lasts (monotonic, ms). */
   readonly deadline: () => number
-  /** The group has confirmed a request. The lease lasts for its ttl from `sentAt`. */
-  readonly onRenewed: (sentAt: number) => void
+  /** The group has confirmed a request. The lease lasts for its ttl from `sentAt`. See `LeaseTtl.isUnchecked`. */
+  readonly onRenewed: (sentAt: number, isUnchecked: boolean) => void
   /** The group does not have the lease any more. */
   readonly onEnded: (error: Error) => void
   readonly onFailure?: (error: unknown) => void
@@ -47,15 +47,16 @@ export interface RenewalLimits {
   readonly onFailedAttempt: (error: Error) => void
 }
 
+/** An error if the lease does not exist. Otherwise it is renewed. */
+type Outcome = Error | 'unchecked' | undefined
+
 export interface RenewalsInit {
   readonly namespace: string
   readonly clock: Clock
   readonly log: Log
   readonly clusterId: () => string | undefined
-  /** Sends one keep-alive. Returns an error for each lease that does not exist, and undefined for the others. */
-  readonly keepAlive: (
-    ids: readonly number[], limits: RenewalLimits, claims: readonly LeaseClaim[]
-  ) => Promise<ReadonlyArray<Error | undefined>>
+  /** Sends one keep-alive. Returns the outcome for each lease. */
+  readonly keepAlive: (ids: readonly number[], limits: RenewalLimits, claims: readonly LeaseClaim[]) => Promise<readonly Outcome[]>
 }
 
 interface Kept {
@@ -209,10 +210,10 @@ export class Renewals {
     }
   }
 
-  #answered (kept: Kept, sentAt: number, end: Error | undefined): void {
+  #answered (kept: Kept, sentAt: number, end: Outcome): void {
     if (isStopped(kept)) return
-    if (end !== undefined) kept.lease.onEnded(end)
-    else if (!this.#endIfMoved(kept)) kept.lease.onRenewed(sentAt)
+    if (typeof end === 'object') kept.lease.onEnded(end)
+    else if (!this.#endIfMoved(kept)) kept.lease.onRenewed(sentAt, end === 'unchecked')
     if (this.init.clock.now() < kept.lease.deadline()) Object.assign(kept, { lateMs: 0, busyMs: this.#busyMs })
     const next = nextRenewal(kept.lease)
     if (kept.slot !== undefined && kept.slot.at < next) this.#plan(kept, next)

@@ -4,7 +4,7 @@ import { afterTries } from '../../base/async/backoff.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { whenAborted } from '../../base/async/signals.js'
 import { disposeInTime, isWorthRepeating, repeatCleanUp } from '../../recipes/shared/clean-up.js'
-import { giveUpInGroup, hasMoved, holderNameOf } from '../../recipes/shared/granting-group.js'
+import { giveUpInGroup, hasMoved, holderNameOf, ticketChecks } from '../../recipes/shared/granting-group.js'
 import { startOfLease } from '../../recipes/shared/late-grant.js'
 import { resolveTtl, ttlInGroup } from '../../recipes/shared/lease-ttl.js'
 import { printAs } from '../../base/print-as.js'
@@ -98,9 +98,10 @@ export class HeldLease implements GrantedLease {
     this.#stopRenewing = context.renewals.keep({
       id, ttl, clusterId, claim,
       deadline: () => this.#until,
-      onRenewed: from => {
+      onRenewed: (from, isUnchecked) => {
         this.#failure = undefined
         this.#until = Math.max(this.#until, from + ttl)
+        if (isUnchecked) ticketChecks.get(this)?.()
       },
       onEnded: error => { this.#lose(error.message, error) },
       onFailure: error => { this.#failure = error },
