@@ -394,7 +394,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       namespace, clock, log, clusterId,
       keepAlive: async (leases, limits, claims) => {
         const kept = await this.ask({ type: 'keepAlive', leases, claims }, limits)
-        return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
+        return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : kept[i].isUnchecked && 'unchecked')
       }
     })
     const cleanUp = { kv: base, clock, random, log, requestMs, signal: base.context.signal }

@@ -49,6 +49,8 @@ export interface LeaseTtl {
   readonly id: number
   /** Time to live in ms. 0: the lease does not exist. */
   readonly ttl: number
+  /** Set if a leader of 0.8.0 has renewed it, which does not check that the lease of a ticket still has its key. */
+  readonly isUnchecked?: true
 }
 
 /** A message that was published to a topic. `publisher` is the peer id of the sender. */

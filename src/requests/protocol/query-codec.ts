@@ -148,13 +148,16 @@ const keepAlive: QueryCodec<'keepAlive'> = {
         type: 'keepAlive', leases: keepAlive.leases, ...keepAlive.bare === true ? { bare: true } : {},
         ...keepAlive.claims && { claims: keepAlive.claims.list }
       },
-  encodeResponse: leases => ({ leaseList: { leases: leases.map(({ id, ttl }) => ({ id, ttlMs: ttl })), more: false } }),
+  encodeResponse: kept => {
+    const leases = kept.map(({ id, ttl }) => ({ id, ttlMs: ttl }))
+    return { leaseList: { leases, more: false, checksTickets: !kept.some(({ isUnchecked }) => isUnchecked) } }
+  },
   decodeResponse: (response, peer, { leases }) => {
-    const kept = requireField(response.leaseList, 'leases', peer).leases
+    const { leases: kept, checksTickets } = requireField(response.leaseList, 'leases', peer)
     // With the ttl of another lease, the program would believe that its own still exists.
     const isSame = kept.length === leases.length && kept.every(({ id }, i) => id === leases[i])
     if (!isSame) throw wrong(peer, 'other leases than requested')
-    return kept.map(({ id, ttlMs }) => ({ id, ttl: ttlMs }))
+    return kept.map(({ id, ttlMs }) => ({ id, ttl: ttlMs, ...checksTickets === true ? {} : { isUnchecked: true } }))
   }
 }
 

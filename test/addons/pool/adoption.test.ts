@@ -109,7 +109,7 @@ describe('a node in an adoption', () => {
     const nothing = async (): Promise<void> => {}
     const adoption = new CopyAdoption({
       makesBackups,
-      ports: { self: 'a', adoption: { setAside: nothing } },
+      ports: { self: 'a', adoption: { setAside: nothing, timeToCount: async () => 0 } },
       memory: { set: nothing },
       directory: { namespaceOf: String, oldNodes: async () => [] },
       options: () => ({}),

@@ -3291,6 +3291,7 @@ export interface LeaseList {
   leases: Lease[]
   more: boolean
   absorbedRevision?: number
+  checksTickets?: boolean
 }
 
 export namespace LeaseList {
@@ -3307,6 +3308,10 @@ export namespace LeaseList {
 
     if (obj.absorbedRevision != null) {
       w.varint(24, obj.absorbedRevision)
+    }
+
+    if (obj.checksTickets != null) {
+      w.varint(40, obj.checksTickets ? 1 : 0)
     }
   }
 
@@ -3332,6 +3337,10 @@ export namespace LeaseList {
         }
         case 3: {
           obj.absorbedRevision = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 5: {
+          obj.checksTickets = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
       }
