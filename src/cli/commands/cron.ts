@@ -19,9 +19,6 @@ import type { Recipes } from '../../recipes/recipes.js'
 import type { Command, DataContext, Handler, OptionSpec, Parsed, RecipeHandler } from '../command.js'
 import type { Output } from '../output.js'
 
-/** Default and maximum number of runs that `history` returns. */
-const [DEFAULT_RUNS, MAX_RUNS] = [100, 10_000]
-
 export const addJob: RecipeHandler = async (client, parsed, { signal, output, json }) => {
   const [, name = ''] = parsed.positionals
   const { delivery, ...options } = optionsOf(parsed)
@@ -104,7 +101,7 @@ export async function jobHistory (client: Recipes & KeyValue, parsed: Parsed, { 
   ]))
   if (json || job === undefined) return 0
   // An unfinished run may be older than those that are shown.
-  const all = runs.length < (limit ?? DEFAULT_RUNS) ? runs : await client.cron.history(name, { limit: MAX_RUNS, signal })
+  const all = runs.length === limit ? await client.cron.history(name, { signal }) : runs
   const reasons = [...await obstacles(client, namespace, job, signal), ...await unfinishedRun(client, job, all, signal)]
   if (runs.length === 0 && !job.paused) {
     if (!await isDue(job)) reasons.push(job.next === undefined ? 'has no tick left' : `is not due until ${time(job.next)}`)
@@ -233,7 +230,7 @@ async function runFor (
     RAFTMESH_CRON_ATTEMPT: String(attempt), RAFTMESH_CRON_TOKEN: String(token)
   }
   const renew = async (): Promise<void> => {
-    const runs = await client.cron.history(job, { limit: MAX_RUNS, signal })
+    const runs = await client.cron.history(job, { signal })
     const own = runs.find(run => run.tick.getTime() === tick.getTime() && run.attempt === attempt && run.state === 'running')
     if (own?.worker === undefined) throw new NotFoundError(`The run of "${job}" is over`)
     await client.leases.keepAlive(own.worker, { signal })
@@ -276,17 +273,20 @@ const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   missed: 'there was no worker or no leader'
 }
 
+const skipText = ({ reason, paused }: Skip): string => paused === true ? 'the job was paused' : SKIP_REASONS[reason]
+
 function lastSkipText ({ skips }: Job): string {
   const last = skips.at(-1)
-  return last === undefined ? '-' : `${time(last.to)}: ${SKIP_REASONS[last.reason]}`
+  return last === undefined ? '-' : `${time(last.to)}: ${skipText(last)}`
 }
 
 /** Converts skipped ticks to a line of the history. */
-function skippedRun (job: string, { reason, from, to, count }: Skip): Omit<Run, 'state'> & { state: 'skipped' } {
+function skippedRun (job: string, skip: Skip): Omit<Run, 'state'> & { state: 'skipped' } {
+  const { from, to, count } = skip
   const more = from.getTime() === to.getTime() ? '' : ` (${count === undefined ? 'all' : count} ticks since ${time(from)})`
   return {
     job, tick: to, state: 'skipped', attempt: 0, worker: undefined, claimedAt: undefined, startedAt: undefined, endedAt: undefined,
-    error: `${SKIP_REASONS[reason]}${more}`
+    error: `${skipText(skip)}${more}`
   }
 }
 
@@ -310,7 +310,7 @@ const cronOptions = {
   },
   retries: { type: 'string', value: 'N', help: 'number of retries of an at-least-once job (default 5)' },
   backoff: { type: 'string', value: 'MS', help: 'pause before the first retry, doubled for each further one (default 1000)' },
-  'max-backoff': { type: 'string', value: 'MS', help: 'longest pause before a retry (default 60000)' },
+  'max-backoff': { type: 'string', value: 'MS', help: 'longest pause before a retry (default 60000, or --backoff if that is longer)' },
   'max-expiries': { type: 'string', value: 'N', help: 'end a run as lost when it has lost its worker N times (default 0: no limit)' },
   'timeout-run': { type: 'string', value: 'MS', help: 'abort a run that takes longer; it has then failed' },
   history: { type: 'string', value: 'N', help: 'number of finished runs to keep (default 20)' },
@@ -353,7 +353,7 @@ export const cronCommands = {
   'cron history': {
     positionals: ['NS', 'NAME'],
     summary: 'list the runs of a job with their results',
-    options: { limit: { type: 'string', value: 'N', least: 1, help: 'at most N runs (default 100)' }, ...reach },
+    options: { limit: { type: 'string', value: 'N', least: 1, help: 'at most N runs (default: all)' }, ...reach },
     run: withClient(jobHistory)
   },
   'cron run': {

@@ -1,4 +1,4 @@
-import { messageOf, RaftMeshError } from '../../errors.js'
+import { messageOf, QuotaExceededError, RaftMeshError } from '../../errors.js'
 import { failureText } from '../../base/failure-text.js'
 import { logFailure } from '../../base/log.js'
 import { revokeSoon } from '../lock/ticket.js'
@@ -6,7 +6,7 @@ import { keyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { callCronHandler } from './handler-scope.js'
 import { fromBase64 } from './job.js'
-import { attemptsOf, decodeRecord, encodeRecord, isRepeated, jobKey, progressKey, runKey, seen, workerKey } from './rows.js'
+import { attemptKey, attemptsOf, decodeRecord, encodeRecord, isRepeated, jobKey, progressKey, runKey, seen, workerKey } from './rows.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
 import { turnToStart } from '../shared/handler-starts.js'
@@ -18,7 +18,7 @@ import type { RunRecord, Seen } from './rows.js'
 import type { Definition, RunHandler } from './types.js'
 import type { WorkerGrace } from './worker-grace.js'
 import type { GrantedLease } from '../shared/granting-group.js'
-import type { TxnOperationResult } from '../key-value.js'
+import type { Key, TxnOperation, TxnOperationResult, TxnResult } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 
 export interface AttemptInit {
@@ -120,28 +120,44 @@ export class Attempt {
    * written before the handler is called, so a run in another state was certainly not started.
    */
   async #begin (signal: AbortSignal): Promise<Begun | undefined> {
-    const { context, job, lease, tick, claim } = this.init
+    const { context, job, lease, grace, tick, claim } = this.init
     const key = keyInGroup(runKey(job, tick), lease)
     const record: RunRecord = { ...claim.record, state: 'running', startedAt: context.clock.wall() }
-    const gets = [{ type: 'get', key }, { type: 'get', key: jobKey(job) }] as const
-    const { results } = await retryTransient(context, signal, async () => await context.kv.txn({
-      compare: [
-        { key, modRevision: claim.revision },
-        { key: jobKey(job), modRevision: claim.record.job ?? 0 },
-        { key: workerKey(job, lease.id), exists: true }
-      ],
-      then: [{ type: 'set', key, value: encodeRecord(record) }, ...gets],
-      else: gets
-    }, { signal }))
-    const [row, definition] = results.flatMap(rowOf)
+    const gets = [{ type: 'get', key }, { type: 'get', key: jobKey(job) }, { type: 'get', key: this.#mark }] as const
+    const write = async (...more: TxnOperation[]): Promise<TxnResult> => await retryTransient(context, signal, async () =>
+      await context.kv.txn({
+        compare: [
+          { key, modRevision: claim.revision },
+          { key: jobKey(job), modRevision: claim.record.job ?? 0 },
+          { key: workerKey(job, lease.id), exists: true }
+        ],
+        then: [{ type: 'set', key, value: encodeRecord(record) }, ...more, ...gets],
+        else: gets
+      }, { signal }))
+    const { results } = await write({ type: 'set', key: this.#mark, value: '', lease: (grace?.longer ?? lease).id })
+      .catch(async (error: unknown) => {
+        // A job must go on in a namespace that has no room for one more key.
+        if (!(error instanceof QuotaExceededError)) throw error
+        return await write()
+      })
+    const [row, definition, mark] = results.flatMap(rowOf)
     const run = seen('run', row)
     const found = seen('job', definition)
     // The comparison also fails if an earlier attempt of this transaction succeeded and its response was lost. The row then is what this
     // attempt would write.
-    if (run?.record.state !== 'running' || run.record.worker !== lease.id) return undefined
+    if (run?.record.state !== 'running' || run.record.worker !== lease.id) {
+      if (mark !== undefined) await retryTransient(context, signal, async () => await context.kv.delete(this.#mark, { signal }))
+      return undefined
+    }
     if (found === undefined) throw new RaftMeshError(`The data of the job "${job}" is not readable: remove the job and add it again`)
     this.revision = run.revision
     return { run, definition: found.record }
+  }
+
+  /** Key of the row that keeps a job without overlap from starting another run, even after it was removed and added again. */
+  get #mark (): Key {
+    const { job, lease, tick, claim } = this.init
+    return keyInGroup(attemptKey(job, lease.id, tick, claim.revision), lease)
   }
 
   /** Calls the handler. Returns its error, or undefined if it succeeded. */
@@ -201,9 +217,11 @@ export class Attempt {
     const rules = error?.isInterrupted === true ? { ...definition, maxExpiries: await this.#readLimit() ?? Infinity } : definition
     const record = outcome(run.record, rules, error, context.clock.wall())
     const value = encodeRecord(record)
+    const unmark = { type: 'delete', key: this.#mark } as const
     const write = async (): Promise<{ succeeded: boolean }> => await retryTransient(context, signal, async () => await context.kv.txn({
       compare: [{ key, modRevision: run.revision }],
-      then: [{ type: 'set', key, value }]
+      then: [{ type: 'set', key, value }, unmark],
+      else: [unmark]
     }, { signal }))
     // Without this write the run counts as lost, and may be repeated. Only a worker that ends does not wait for room.
     using waiting = new LinkedSignal([signal, this.#over.signal, closing])

@@ -27,6 +27,8 @@ export class JobState {
   progress: Seen<JobProgress> | undefined
   readonly runs = new Map<number, SeenRun>()
   readonly workers = new Map<number, Seen<WorkerRecord>>()
+  /** The marks of active attempts. */
+  readonly attempts = new Set<string>()
   /** Revision of the latest change that was reported. `changeCount` is the number of changes. */
   latestRevision = 0
   changeCount = 0
@@ -56,7 +58,8 @@ export class JobState {
     const [{ revision, record: { schedule } }, { from }] = [job, progress.record]
     if (this.#ticks?.revision !== revision || this.#ticks.from !== from) this.#ticks = { revision, from, ticks: ticksOf(schedule, from) }
     const ticks = ticksOfJob(schedule, progress.record, this.#ticks.ticks)
-    return { job, progress, runs, workers: this.#absent.size === 0 ? this.workers : this.#present(), ticks, doubts: this.#doubts() }
+    const workers = this.#absent.size === 0 ? this.workers : this.#present()
+    return { job, progress, runs, workers, ticks, doubts: this.#doubts(), hasAttempt: this.attempts.size > 0 }
   }
 
   /** Returns undefined if the job does not exist. */
@@ -144,7 +147,7 @@ export class JobState {
   }
 
   get isEmpty (): boolean {
-    return this.job === undefined && this.progress === undefined && this.runs.size === 0 && this.workers.size === 0
+    return this.job === undefined && this.progress === undefined && this.runs.size + this.workers.size + this.attempts.size === 0
   }
 }
 
@@ -169,6 +172,11 @@ export class JobStates {
     state.changeCount++
     const isOld = (known: Seen<unknown> | undefined): boolean => known !== undefined && known.revision >= revision
     let found: Seen<unknown> | undefined
+    if (key.type === 'attempt') {
+      if (row === undefined) state.attempts.delete(key.id)
+      else state.attempts.add(key.id)
+      return true
+    }
     if (key.type === 'job') {
       if (isOld(state.job)) return true
       state.job = found = seen('job', row)

@@ -4,11 +4,13 @@ import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, qu
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
 import { ticksOfJob } from './next-tick.js'
-import { advanced, aheadBy, rewound } from './rewind.js'
+import { settled } from './restart.js'
+import { aheadBy } from './rewind.js'
+import { MAX_CATCH_UP } from './types.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import type { StoredSchedule } from './schedule.js'
 import type {
-  Definition, Delivery, Job, JobOptions, JobProgress, Missed, NewJob, RemovableOptions, Schedule, SkipReason, StoredSkip
+  Definition, Delivery, Job, JobOptions, JobProgress, Missed, NewJob, RemovableOptions, Retries, Schedule, SkipReason, StoredSkip
 } from './types.js'
 import type { Changes } from '../key-value.js'
 import type { Duration } from '../../base/values.js'
@@ -26,25 +28,21 @@ const MAX_RETRIES = 1_000_000
 /** Largest time that a Date can represent. */
 const MAX_TIME = 8.64e15
 const MAX_MS = 365 * 24 * 3_600_000
+const DEFAULT_MAX_BACKOFF = 60_000
 
-/** Checks a new job and fills in the defaults. `old`: the job that it replaces. */
-export function newDefinition (job: RemovableOptions<NewJob>, now: number, old?: Definition): Definition {
+/** Checks a new job and fills in the defaults. */
+export function newDefinition (job: RemovableOptions<NewJob>, now: number): Definition {
   checkOptions(job, ['name', ...OPTIONS], 'the options of a job')
   checkName(job.name, 'The name of a job')
   if (job.delivery === undefined) throw new InvalidArgumentError('A job needs a delivery: choose "at-most-once" or "at-least-once"')
   checkOptions(job.retries ?? undefined, RETRIES, 'retries')
-  const options = withoutNulls({ ...job, ...missedOf(job.missed, job.delivery, old) })
+  const options = withoutNulls({ ...job, ...missedOf(job.missed, job.delivery) })
   return complete(options, toSchedule(job.schedule, job.timeZone ?? undefined, now))
 }
 
-/**
- * Returns the option `missed`, or its default. An `at-least-once` job that was stored with the default `skip` keeps it, because
- * declaring a job again must not change it.
- */
-function missedOf (given: Missed | null | undefined, delivery: Delivery, old?: Definition): Pick<Definition, 'missed' | 'skipIsChosen'> {
-  if (given !== undefined && given !== null) return { missed: given, skipIsChosen: given === 'skip' || undefined }
-  const hasOldDefault = old?.delivery === delivery && old.missed === 'skip' && old.skipIsChosen !== true
-  return { missed: delivery === 'at-least-once' && !hasOldDefault ? 'once' : 'skip', skipIsChosen: undefined }
+/** Returns the option `missed`, or its default. */
+function missedOf (given: Missed | null | undefined, delivery: Delivery): Pick<Definition, 'missed' | 'skipIsChosen'> {
+  return { missed: given ?? (delivery === 'at-least-once' ? 'once' : 'skip'), skipIsChosen: given === 'skip' || undefined }
 }
 
 /** Applies changes to a job. Options that are undefined stay as they are, and those that are null get their defaults. */
@@ -58,13 +56,19 @@ export function changedDefinition (old: Definition, changes: Changes<RemovableOp
   const keepsZone = 'cron' in was && typeof schedule === 'string' && given.timeZone !== null
   const timeZone = given.timeZone ?? (keepsZone ? was.timeZone : undefined)
   const isSame = given.schedule === undefined && given.timeZone === undefined
-  const retries = given.retries === null ? undefined : { ...old.retries, ...withoutUndefined(given.retries ?? {}) }
+  const retries = given.retries === null ? undefined : { ...writtenRetries(old, given), ...withoutUndefined(given.retries ?? {}) }
   const delivery = given.delivery ?? old.delivery
   // A job that becomes `at-least-once` must not inherit the default of the other delivery.
   const staysMissed = given.missed === undefined && (delivery === old.delivery || old.missed !== 'skip' || old.skipIsChosen === true)
-  const missed = staysMissed ? {} : missedOf(given.missed, delivery, old)
+  const missed = staysMissed ? {} : missedOf(given.missed, delivery)
   const options = withoutNulls({ ...old, data: fromBase64(old.data), ...given, schedule, retries, ...missed })
   return complete(options, isSame ? was : toSchedule(schedule, timeZone, now))
+}
+
+/** Returns the retries that stay in a change. The default of `maxBackoff` must not limit a new `backoff`. */
+function writtenRetries ({ retries }: Definition, changes: Changes<RemovableOptions<JobOptions>>): Retries {
+  const isDefault = [DEFAULT_MAX_BACKOFF, Math.max(DEFAULT_MAX_BACKOFF, retries.backoff)].includes(retries.maxBackoff)
+  return isDefault && changes.retries?.backoff !== undefined ? { max: retries.max } : retries
 }
 
 function withoutUndefined<T extends object> (options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
@@ -74,12 +78,6 @@ function withoutUndefined<T extends object> (options: T): { [K in keyof T]?: Exc
 function withoutNulls (options: RemovableOptions<JobOptions>): JobOptions {
   const kept = (all: object): object => Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null))
   return kept({ ...options, retries: kept(options.retries ?? {}) }) as JobOptions
-}
-
-export function sameSchedule (a: StoredSchedule, b: StoredSchedule): boolean {
-  if ('every' in a && 'every' in b) return a.every === b.every
-  if ('cron' in a && 'cron' in b) return a.cron === b.cron && a.timeZone === b.timeZone
-  return 'at' in a && 'at' in b && a.at === b.at
 }
 
 /** Returns a job with the limit that an older client may have dropped from its row. */
@@ -92,10 +90,10 @@ export function viewJob (name: string, definition: Definition, version: number, 
   const { schedule, data, ...rest } = definition
   delete rest.skipIsChosen
   const present = settled(definition, progress, now)
-  const { cursor, skipped, skips = [] } = present
+  const { cursor, skipped, skips = [], overdue = [] } = present
   const ticks = ticksOfJob(schedule, present)
   const ahead = aheadBy(present, now)
-  const next = definition.paused ? undefined : ticks.next(cursor)
+  const next = definition.paused ? undefined : ticks.next(cursor) ?? overdue.at(-1)
   return {
     name,
     ...rest,
@@ -103,12 +101,13 @@ export function viewJob (name: string, definition: Definition, version: number, 
     timeZone: 'cron' in schedule ? schedule.timeZone : 'UTC',
     data: fromBase64(data),
     version,
-    decidedUpTo: new Date(cursor),
+    decidedUpTo: new Date(Math.min(cursor, ...overdue.map(tick => tick - 1))),
     ...(ahead === undefined ? {} : { aheadBy: ahead }),
     // Due ticks stay undecided while there is no worker. `next` would then be in the past.
     next: next === undefined ? undefined : new Date(Math.max(next, ticks.next(now) ?? next)),
     skipped,
-    skips: skips.map(({ reason, from, to, count }) => ({ reason, from: new Date(from), to: new Date(to), count }))
+    skips: skips.map(({ reason, from, to, count, paused }) =>
+      ({ reason, from: new Date(from), to: new Date(to), count, ...paused === true && { paused } }))
   }
 }
 
@@ -119,21 +118,25 @@ export function viewJob (name: string, definition: Definition, version: number, 
 export function readDefinition (found: object): Definition | undefined {
   const { schedule, data, ...options } = found as Definition
   const definition = complete({ ...options, data: fromBase64(data) }, schedule)
+  return isSchedule(schedule) ? definition : undefined
+}
+
+function isSchedule (schedule: StoredSchedule): boolean {
   ticksOf(schedule)
   // A time zone is required: each node would otherwise use its local one.
-  const isWhole = 'cron' in schedule
+  return 'cron' in schedule
     ? typeof schedule.timeZone === 'string' && isTimeZone(schedule.timeZone)
     : isTime('at' in schedule ? schedule.at : schedule.every)
-  return isWhole ? definition : undefined
 }
 
 export function isProgress (found: object): found is JobProgress {
   const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [], unpaused = [] } = found as Partial<JobProgress>
-  const { maxExpiries = 1, next } = found as Partial<JobProgress>
+  const { maxExpiries = 1, next, former, overdue = [] } = found as Partial<JobProgress>
   return isTime(cursor) && Number.isFinite(skipped) && isTime(from) && [undefined, 'schedule', 'pause'].includes(restart) &&
     Array.isArray(skips) && skips.every(isSkip) && [gaps, spent].every(spans => Array.isArray(spans) && spans.every(isSpan)) &&
     Array.isArray(unpaused) && Number.isInteger(maxExpiries) && maxExpiries > 0 && maxExpiries <= MAX_RETRIES &&
-    (next === undefined || isNextTick(next))
+    (next === undefined || isNextTick(next)) && (former === undefined || isSchedule(former.schedule)) &&
+    Array.isArray(overdue) && overdue.length <= MAX_CATCH_UP && overdue.every(isTime)
 }
 
 function isNextTick (found: unknown): boolean {
@@ -143,6 +146,7 @@ function isNextTick (found: unknown): boolean {
 
 function isSpan (found: unknown): boolean { return Array.isArray(found) && found.length === 2 && found.every(isTime) }
 
+/** Clients up to 0.8.0 take a job with any other reason for unreadable. */
 const REASONS: readonly unknown[] = ['busy', 'full', 'late', 'missed'] satisfies SkipReason[]
 
 function isSkip (found: unknown): boolean {
@@ -150,29 +154,12 @@ function isSkip (found: unknown): boolean {
   return REASONS.includes(reason) && isTime(from) && isTime(to) && Number.isSafeInteger(count)
 }
 
-/** Returns the progress after a pending rewind and a pending restart, so that ticks count from now on. */
-export function settled (definition: Definition, progress: JobProgress, now: number): JobProgress {
-  return restarted(definition, rewound(definition, progress, now), now)
-}
-
-function restarted ({ schedule }: Definition, progress: JobProgress, now: number): JobProgress {
-  const { from, restart, ...rest } = progress
-  if (restart === undefined) return progress
-  const { cursor, skipped, skips, unpaused, maxExpiries } = rest
-  // A single time that has just passed must still be run.
-  if (restart === 'schedule' && 'at' in schedule) {
-    const kept = { ...skips && { skips }, ...unpaused && { unpaused }, ...maxExpiries === undefined ? {} : { maxExpiries } }
-    return { cursor: Math.min(now, schedule.at - 1), skipped, ...kept }
-  }
-  const start = 'every' in schedule ? { from: restart === 'schedule' ? now : from } : {}
-  return { ...(now > cursor ? advanced(rest, now, now) : rest), ...start, next: restart === 'pause' ? rest.next : undefined }
-}
-
 function complete (
   options: Omit<JobOptions, 'schedule' | 'timeZone'> & Pick<Definition, 'skipIsChosen'>, schedule: StoredSchedule
 ): Definition {
-  const { max = 5, backoff = 1_000, maxBackoff = 60_000, ...unknown } = options.retries ?? {}
+  const { max = 5, backoff: first = 1_000, maxBackoff, ...unknown } = options.retries ?? {}
   checkOptions(unknown, [], 'retries')
+  const backoff = checkSpan(first, 'retries.backoff')
   const bytes = toBytes(options.data ?? '', 'data')
   if (bytes.byteLength > MAX_DATA) {
     throw new TooLargeError(`The data of a job has ${bytes.byteLength} bytes, at most ${MAX_DATA} are allowed`)
@@ -186,15 +173,15 @@ function complete (
     overlap: checkOneOf(options.overlap, ['skip', 'queue', 'allow'], 'skip', 'overlap'),
     retries: {
       max: checkInteger(max, 0, MAX_RETRIES, 'retries.max'),
-      backoff: checkSpan(backoff, 'retries.backoff'),
-      maxBackoff: checkSpan(maxBackoff, 'retries.maxBackoff')
+      backoff,
+      maxBackoff: checkSpan(maxBackoff ?? Math.max(DEFAULT_MAX_BACKOFF, backoff), 'retries.maxBackoff')
     },
     data: Buffer.from(bytes).toString('base64'),
     history: checkInteger(options.history ?? 20, 0, MAX_HISTORY, 'history'),
     paused: checkBoolean(options.paused, false, 'paused'),
     ...(options.timeout === undefined ? {} : { timeout: checkSpan(options.timeout, 'timeout') }),
     ...(maxExpiries === 0 ? {} : { maxExpiries }),
-    ...(options.skipIsChosen === true && options.delivery === 'at-least-once' ? { skipIsChosen: true } : {})
+    ...(options.skipIsChosen === true ? { skipIsChosen: true } : {})
   }
 }
 

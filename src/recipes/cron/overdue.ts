@@ -1,5 +1,5 @@
-import { settled } from './job.js'
 import { ticksOfJob } from './next-tick.js'
+import { settled } from './restart.js'
 import type { Definition, JobProgress } from './types.js'
 import type { RunRecord } from './rows.js'
 
@@ -12,7 +12,7 @@ export function overdueBy (
 ): number | undefined {
   if (definition.paused) return undefined
   const present = settled(definition, progress, now)
-  let due = ticksOfJob(definition.schedule, present).next(present.cursor) ?? Infinity
+  let due = Math.min(ticksOfJob(definition.schedule, present).next(present.cursor) ?? Infinity, ...present.overdue ?? [])
   for (const [tick, { state }] of runs) if (state === 'waiting') due = Math.min(due, tick)
   return now - due > OVERDUE_MS ? Math.round(now - due) : undefined
 }

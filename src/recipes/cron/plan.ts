@@ -1,13 +1,15 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { settled, withLimit } from './job.js'
+import { withLimit } from './job.js'
 import { fixNextTick, ticksOfJob } from './next-tick.js'
+import { catchUpOf, settled } from './restart.js'
 import { advanced } from './rewind.js'
 import { attemptsOf, isHeldBack, isOver, isRepeated } from './rows.js'
 import { lastTicks } from './schedule.js'
-import { MAX_CATCH_UP, MAX_SKIPS, MAX_WAITING } from './types.js'
+import { missedBetween, skipOf, withSkip } from './skips.js'
+import { MAX_WAITING } from './types.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
 import type { Ticks } from './schedule.js'
-import type { Definition, JobProgress, SkipReason } from './types.js'
+import type { Definition, JobProgress, StoredSkip } from './types.js'
 
 export interface SeenRun extends Seen<RunRecord> {
   /**
@@ -24,6 +26,8 @@ export interface JobView {
   readonly progress: Seen<JobProgress>
   readonly runs: ReadonlyMap<number, SeenRun>
   readonly workers: ReadonlyMap<number, Seen<WorkerRecord>>
+  /** Whether a worker has marked an attempt as active. Its run is gone if the job was removed and added again. */
+  readonly hasAttempt?: boolean
   /** How doubtful it is that a worker is alive, by its lease. Default: 0. A run that has not started goes to the least doubtful worker. */
   readonly doubts?: ReadonlyMap<number, number>
 }
@@ -113,7 +117,7 @@ class Draft {
 
   settle (): void {
     const { schedule } = this.#definition
-    const present = settled(this.#definition, this.#progress, this.moment.wall)
+    const present = settled(this.#definition, this.#progress, this.moment.wall, this.view.progress.writtenAt)
     // A rewind changes which ticks are spent.
     const ticks = this.#progress.rewind === undefined ? this.view.ticks : ticksOfJob(schedule, { ...present, next: undefined })
     this.#progress = fixNextTick(schedule, present, ticks)
@@ -129,7 +133,7 @@ class Draft {
     for (const [tick, run] of this.#runs) {
       if (!this.#mayStart(tick, run) || attemptsOf(run) > 0 || run.queued === true || tick >= this.moment.wall - grace) continue
       this.#changed.set(tick, undefined)
-      this.#skip('late', [tick])
+      this.#skip(skipOf('late', [tick]))
     }
   }
 
@@ -139,21 +143,28 @@ class Draft {
     const { wall } = this.moment
     // Without a worker, ticks stay undecided. When one subscribes, `missed` determines what happens to them.
     if (![...this.#workers.values()].some(({ record }) => record.concurrency > 0)) return
-    const due = lastTicks(ticks, this.#progress.cursor, wall, missed === 'all' ? MAX_CATCH_UP : 1)
-    const newest = due.at(-1)
-    if (newest !== undefined) {
-      const wanted = due.filter(tick => !this.view.runs.has(tick) && (missed !== 'skip' || tick >= wall - grace))
+    const { cursor, overdue = [] } = this.#progress
+    const most = catchUpOf(this.#definition)
+    const latest = lastTicks(ticks, cursor, wall, most)
+    const due = [...new Set([...overdue, ...latest])]
+    if (due.length > 0) {
+      const hasRun = (tick: number): boolean => this.view.runs.has(tick)
+      const wanted = due.slice(-most).filter(tick => !hasRun(tick) && (missed !== 'skip' || tick >= wall - grace))
       const open = this.#runs.filter(([, run]) => !isOver(run))
       const waiting = open.filter(([, run]) => run.state === 'waiting').length
       const isBusy = overlap === 'skip' && open.length > 0
       // A single time waits, because no later tick would make up for it.
       const room = isBusy && !('at' in schedule) ? 0 : Math.max(0, MAX_WAITING - waiting)
-      this.#noteMissed(due, wanted)
-      this.#skip(overlap === 'skip' ? 'busy' : 'full', wanted.slice(room))
+      const unwanted = due.filter(tick => !hasRun(tick) && !wanted.includes(tick))
+      this.#skip(skipOf('missed', unwanted.filter(tick => overdue.includes(tick))))
+      if (latest.length > 0) this.#skip(missedBetween(schedule, ticks, cursor, latest[0] - 1))
+      this.#skip(skipOf('missed', unwanted.filter(tick => !overdue.includes(tick))))
+      this.#skip(skipOf(overlap === 'skip' ? 'busy' : 'full', wanted.slice(room)))
       const taken = wanted.slice(0, room)
       for (const tick of taken) this.#changed.set(tick, { state: 'waiting', failures: 0, losses: 0, ...isBusy && { queued: true } })
+      this.#progress = { ...this.#progress, overdue: undefined }
       // Up to the newest tick, not to the current time. A clock that is ahead for a moment then decides no future ticks.
-      this.#advance(newest, Math.min(...taken, ...due.filter(tick => this.view.runs.has(tick))))
+      if (latest.length > 0) this.#advance(Math.max(...latest), latest.find(tick => taken.includes(tick) || hasRun(tick)) ?? Infinity)
     }
     const next = ticks.next(this.#progress.cursor)
     if (next !== undefined) this.#wakeIn(next - wall)
@@ -166,41 +177,16 @@ class Draft {
     this.#progress = fixNextTick(this.#definition.schedule, moved, this.view.ticks)
   }
 
-  /** Records the missed ticks: those before the ones in `due`, and those in `due` that are too old. */
-  #noteMissed (due: readonly number[], wanted: readonly number[]): void {
-    const { ticks, runs, progress: { record: { cursor } } } = this.view
-    const [first] = due
-    const from = ticks.next(cursor)
-    if (first === undefined || from === undefined) return
-    const tooOld = due.filter(tick => !wanted.includes(tick) && !runs.has(tick)).at(-1)
-    const to = tooOld ?? (from < first ? lastTicks(ticks, cursor, first - 1, 1)[0] : undefined)
-    if (to !== undefined) this.#noteSkip('missed', from, to, undefined)
-  }
-
-  #skip (reason: SkipReason, ticks: readonly number[]): void {
-    const [from, to] = [ticks[0], ticks.at(-1)]
-    if (from === undefined || to === undefined) return
-    this.#progress = { ...this.#progress, skipped: this.#progress.skipped + ticks.length }
-    this.#noteSkip(reason, from, to, ticks.length)
-  }
-
-  /**
-   * Records skipped ticks. Extends the last entry if possible, so that a job that is busy for an hour has one entry, not one per second.
-   */
-  #noteSkip (reason: SkipReason, from: number, to: number, count: number | undefined): void {
-    const skips = [...this.#progress.skips ?? []]
-    const last = skips.at(-1)
-    const goesOn = last?.reason === reason && this.#runs.every(([tick]) => tick < last.to || tick > to)
-    if (goesOn) skips.pop()
-    const all = count === undefined ? {} : { count: count + (goesOn ? last.count ?? 0 : 0) }
-    skips.push({ reason, from: goesOn ? last.from : from, to, ...all })
-    this.#progress = { ...this.#progress, skips: skips.slice(-MAX_SKIPS) }
+  #skip (skip: StoredSkip | undefined): void {
+    if (skip === undefined) return
+    this.#progress = withSkip(this.#progress, skip, last => this.#runs.every(([tick]) => tick < last.to || tick > skip.to))
   }
 
   assignRuns (): void {
     const serial = this.#definition.overlap !== 'allow'
     const all = this.#runs
     if (serial && all.some(([, { state }]) => state === 'claimed' || state === 'running')) return
+    if (serial && this.view.hasAttempt === true) return
     for (const [tick, run] of all) {
       if (!this.#mayStart(tick, run)) continue
       const pause = this.#pauseLeft(tick, run)

@@ -4,9 +4,10 @@
  * The history cannot tell which ticks have had a run, because it is trimmed. So the scheduler records the opposite: the gaps, in which its
  * cursor has passed ticks without a run. A rewind reopens only those. The rest of the way back is spent, and the job passes over it.
  */
-import { lastTicks, ticksOf } from './schedule.js'
+import { ticksOf } from './schedule.js'
+import { missedBetween } from './skips.js'
 import type { Definition, JobProgress, Span, StoredSkip } from './types.js'
-import type { Ticks } from './schedule.js'
+import type { StoredSchedule, Ticks } from './schedule.js'
 
 /** A cursor counts as ahead from this many ms on. The clocks of two leaders may well differ by less. */
 const AHEAD_MS = 10_000
@@ -56,7 +57,7 @@ export function rewound (definition: Definition, pending: JobProgress, now: numb
   if (open.length === 0) return progress
   const { schedule } = definition
   const cursor = Math.max(now, Math.min(...open.map(([start]) => start)))
-  const { from, gaps = [], skips, spent = [] } = progress
+  const { from, gaps = [], spent = [] } = progress
   return {
     ...progress,
     cursor,
@@ -64,7 +65,7 @@ export function rewound (definition: Definition, pending: JobProgress, now: numb
     ...('every' in schedule && from !== undefined && from > cursor
       ? { from: from - Math.ceil((from - cursor) / schedule.every) * schedule.every }
       : {}),
-    ...(skips === undefined ? {} : { skips: skipsUpTo(skips, cursor, ticksOf(schedule, from)) }),
+    ...skipsUpTo(cursor, schedule, progress),
     gaps: gaps.flatMap(gap => without(gap, [[cursor, Infinity]])),
     spent: [...without([cursor, progress.cursor], open), ...spent]
   }
@@ -79,11 +80,14 @@ function gapsAfter ({ history }: Definition, { cursor, gaps = [], skips = [], sp
 }
 
 /** Leaves out the skipped ticks after the cursor, because they come due again. */
-function skipsUpTo (skips: readonly StoredSkip[], cursor: number, ticks: Ticks): StoredSkip[] {
-  return skips.flatMap(skip => {
-    if (skip.to <= cursor) return [skip]
-    return lastTicks(ticks, skip.from - 1, cursor, 1).map(to => ({ reason: skip.reason, from: skip.from, to }))
+function skipsUpTo (cursor: number, schedule: StoredSchedule, progress: JobProgress): Pick<JobProgress, 'skipped' | 'skips'> {
+  const { skipped, skips = [], from } = progress
+  const kept = skips.flatMap(skip => {
+    const part = skip.to <= cursor ? skip : missedBetween(schedule, ticksOf(schedule, from), skip.from - 1, cursor)
+    return part === undefined ? [] : { ...skip, to: part.to, count: part.count }
   })
+  const total = (all: readonly StoredSkip[]): number => all.reduce((sum, { count = 1 }) => sum + count, 0)
+  return { skipped: Math.max(0, skipped - total(skips) + total(kept)), skips: kept }
 }
 
 /** Returns the parts of a span that lie in none of the holes. */

@@ -5,12 +5,14 @@
  *     progress/<name>             how far the schedule is processed, written by the scheduler in every transaction
  *     run/<name>\0<tick>          a run; the scheduler deletes finished ones beyond the job's `history`
  *     worker/<name>\0<lease>      a worker, deleted with its lease
+ *     worker/<name>\0<lease>\0…    an empty mark of an attempt that is active, which stays when the job is removed
  *
  * Numbers have 16 digits, so that keys sort by number.
  */
 import { CRON_ROOT } from '../../kv/commands/kv-types.js'
 import { isProgress, isTime, readDefinition } from './job.js'
 import type { Definition, JobProgress, Run, RunState } from './types.js'
+import type { KvRow } from '../../kv/commands/kv-types.js'
 import type { Row } from '../key-value.js'
 
 export interface RunRecord {
@@ -45,6 +47,8 @@ export const runsPrefix = (job: string): string => `${ROOT}run/${job}\0`
 export const runKey = (job: string, tick: number): string => `${runsPrefix(job)}${digits(tick)}`
 export const workersPrefix = (job: string): string => `${ROOT}worker/${job}\0`
 export const workerKey = (job: string, lease: number): string => `${workersPrefix(job)}${digits(lease)}`
+export const attemptKey = (job: string, lease: number, tick: number, token: number): string =>
+  `${workerKey(job, lease)}\0${tick}/${token}`
 
 export type CronKey =
   | { readonly type: 'job', readonly job: string }
@@ -52,12 +56,15 @@ export type CronKey =
   | { readonly type: 'run', readonly job: string, readonly tick: number }
   | { readonly type: 'worker', readonly job: string, readonly lease: number }
 
+export interface AttemptKey { readonly type: 'attempt', readonly job: string, readonly id: string }
+
 /** Parses a key. Returns undefined for unknown ones, such as those of a later version. */
-export function parseKey (key: Uint8Array): CronKey | undefined {
+export function parseKey (key: Uint8Array): CronKey | AttemptKey | undefined {
   const text = Buffer.from(key).toString()
   const [, type, rest = ''] = /^\0cron\/(job|progress|run|worker)\/([^]*)$/.exec(text) ?? []
   if (type === 'job' || type === 'progress') return { type, job: rest }
   const [job = '', number, ...more] = rest.split('\0')
+  if (type === 'worker' && more.length === 1) return { type: 'attempt', job, id: rest }
   if (number === undefined || !/^\d{16}$/.test(number) || more.length > 0) return undefined
   return type === 'run' ? { type, job, tick: Number(number) } : type === 'worker' ? { type, job, lease: Number(number) } : undefined
 }
@@ -132,11 +139,18 @@ export function isHeldBack ({ paused }: Definition, { unpaused }: JobProgress, t
 }
 
 /** A decoded row with its revision and version. */
-export interface Seen<T> { readonly record: T, readonly revision: number, readonly version: number }
+export interface Seen<T> {
+  readonly record: T
+  readonly revision: number
+  readonly version: number
+  /** Time of the write by the leader's clock, if it is known. */
+  readonly writtenAt?: number | undefined
+}
 
 export function seen<T extends CronKey['type']> (type: T, row: Row | undefined): Seen<CronRecord<T>> | undefined {
   const record = row === undefined ? undefined : decodeRecord(type, row.value)
-  return row === undefined || record === undefined ? undefined : { record, revision: row.modRevision, version: row.version }
+  if (row === undefined || record === undefined) return undefined
+  return { record, revision: row.modRevision, version: row.version, writtenAt: (row as KvRow).modTime || undefined }
 }
 
 function digits (number: number): string { return String(number).padStart(16, '0') }

@@ -1,4 +1,4 @@
-import { Cron } from 'croner'
+import { Cron, CronPattern } from 'croner'
 import { quote } from '../../base/arguments.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { adviceForAws, adviceForInterval, adviceForTime, adviceForZone } from './dialects.js'
@@ -18,6 +18,12 @@ export const MIN_EVERY_MS = 1_000
 const FIRST_GAP_MS = 60_000
 /** The parser finds no tick after this time. Other programs may write a cursor that is too late for a time zone. */
 const LAST_TIME = Date.UTC(10_000, 0)
+
+export function sameSchedule (a: StoredSchedule, b: StoredSchedule): boolean {
+  if ('every' in a && 'every' in b) return a.every === b.every
+  if ('cron' in a && 'cron' in b) return a.cron === b.cron && a.timeZone === b.timeZone
+  return 'at' in a && 'at' in b && a.at === b.at
+}
 
 /** Returns the ticks of a schedule. `from` is the start of an interval: its ticks are `from + n * every`, with n from 1. */
 export function ticksOf (schedule: StoredSchedule, from = 0): Ticks {
@@ -111,6 +117,43 @@ function lastTick (ticks: Ticks, first: number, end: number, gap: number): numbe
     else later = middle
   }
   return tick
+}
+
+/** A day, an hour and a minute, in ms. */
+const UNITS = [86_400_000, 3_600_000, 60_000]
+/** Bounds the time of a count. A day with ticks takes one step, and a day on which the clocks change up to 84. */
+const MAX_COUNT_STEPS = 600
+
+/** Returns the number of ticks in (after, until], or undefined if they spread over more days than it can count, which is over a year. */
+export function countTicks (schedule: StoredSchedule, ticks: Ticks, after: number, until: number): number | undefined {
+  const first = ticks.next(after)
+  if (first === undefined || first > until) return 0
+  if (first === until || 'at' in schedule) return 1
+  if ('every' in schedule) return 1 + Math.floor((until - first) / Math.max(MIN_EVERY_MS, schedule.every))
+  const { timeZone } = schedule
+  const timesUpTo = timesOfDay(schedule.cron)
+  let count = 0
+  for (let [tick, steps]: [number | undefined, number] = [first, 0]; tick !== undefined && tick <= until; steps++) {
+    if (steps === MAX_COUNT_STEPS) return undefined
+    const [start, offset]: [number, number] = [tick, offsetAt(timeZone, tick)]
+    const end: number = UNITS.map(unit => Math.min(until, start - (start + offset) % unit + unit - 1))
+      .find(time => offsetAt(timeZone, time) === offset) ?? start
+    count += 1 + timesUpTo(end + offset) - timesUpTo(start + offset)
+    tick = ticks.next(end)
+  }
+  return count
+}
+
+/** Returns a function that counts the times of day of an expression, from midnight up to a reading of the clocks. */
+function timesOfDay (expression: string): (reading: number) => number {
+  const { hour, minute, second } = new CronPattern(expression.trim())
+  const below = (field: readonly number[], end?: number): number => field.slice(0, end).filter(Boolean).length
+  return reading => {
+    const time = new Date(reading)
+    const [h, m, s] = [time.getUTCHours(), time.getUTCMinutes(), time.getUTCSeconds()]
+    const inHour = below(minute, m) * below(second) + (minute[m] === 0 ? 0 : below(second, s + 1))
+    return below(hour, h) * below(minute) * below(second) + (hour[h] === 0 ? 0 : inHour)
+  }
 }
 
 /** Maximum characters of a cron expression with its time zone. An expression that lists every value of every field has about 600. */

@@ -269,7 +269,7 @@ export class CronScheduler {
       message: `the cron job ${name} has skipped its only time, ${new Date(schedule.at).toISOString()}, and does not run again`,
       error: skip.reason === 'busy' || skip.reason === 'full'
         ? 'too many runs were waiting. Give it a new time'
-        : 'no worker started it within its grace. Give it a new time, and set missed to "once" if it may run late'
+        : 'it was paused, or no worker started it within its grace. Give it a new time, and set missed to "once" if it may run late'
     })
   }
 

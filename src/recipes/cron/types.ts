@@ -22,7 +22,8 @@ export type Schedule = string | { readonly every: Duration } | { readonly at: Da
 export type Delivery = 'at-most-once' | 'at-least-once'
 
 /**
- * Decides which ticks are run later, if they came due while the group had no leader or the job had no worker:
+ * Decides which ticks are run later, if they came due while the group had no leader or the job had no worker. It also decides for a
+ * single time `{ at }` that has passed during a pause.
  *
  * - `skip`: run only the last one, if it is no older than `grace`. If `overlap` is `skip`, too, a tick that no worker has started within
  *   `grace` is also skipped.
@@ -37,7 +38,10 @@ export type Missed = 'skip' | 'once' | 'all'
  */
 export type Overlap = 'skip' | 'queue' | 'allow'
 
-/** Number of retries after a handler throws, and the pause before them: `backoff` ms, doubled each time up to `maxBackoff`. */
+/**
+ * Number of retries after a handler throws, and the pause before them: `backoff` ms, doubled each time up to `maxBackoff`. The default of
+ * `maxBackoff` is a minute, or `backoff` if that is longer.
+ */
 export interface Retries {
   readonly max?: number | undefined, readonly backoff?: Duration | undefined, readonly maxBackoff?: Duration | undefined
 }
@@ -64,7 +68,7 @@ export interface JobOptions {
   readonly data?: Value | undefined
   /** Number of finished runs to keep. Default 20, at most 1,000. */
   readonly history?: number | undefined
-  /** While a job is paused, no tick comes due, and no waiting run starts. Default false. */
+  /** While a job is paused, its ticks are skipped, and no waiting run starts. Default false. */
   readonly paused?: boolean | undefined
   /**
    * Maximum duration of a run in ms. Then the handler's signal aborts, and the run has failed. The next run still waits for the handler to
@@ -104,7 +108,7 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
   readonly overdueBy?: number | undefined
   /** Next time at which the job is due, by this process's clock. Undefined while it is paused and after its last tick. */
   readonly next: Date | undefined
-  /** Number of ticks skipped because an earlier one was unfinished, or because no worker started them within `grace`. */
+  /** Number of ticks that were skipped, for any reason. The ticks of a pause are added when it ends. */
   readonly skipped: number
   /** The latest skipped ticks with the reasons, newest last. At most 10 entries. */
   readonly skips: readonly Skip[]
@@ -116,7 +120,7 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
  * - `busy`: an earlier run was unfinished, and `overlap` is `skip`.
  * - `full`: 100 runs were already waiting.
  * - `late`: no worker started the run within `grace`.
- * - `missed`: there was no leader or no worker when the tick came due, and the option `missed` excludes it.
+ * - `missed`: there was no leader or no worker when the tick came due, and the option `missed` excludes it. Or the job was paused.
  */
 export type SkipReason = 'busy' | 'full' | 'late' | 'missed'
 
@@ -127,8 +131,10 @@ export interface Skip {
   readonly from: Date
   /** Last skipped tick. */
   readonly to: Date
-  /** Number of skipped ticks. Undefined for `missed`, which may be very many. */
+  /** Number of skipped ticks. It may be undefined if they spread over more than a year, and they then count as one in `skipped`. */
   readonly count: number | undefined
+  /** Set if the ticks were missed because the job was paused. */
+  readonly paused?: true
 }
 
 /**
@@ -209,7 +215,10 @@ export interface TriggerOptions extends AbortOptions {
   /** Also runs a paused job. It stays paused, so no tick comes due, and its other runs go on waiting. Default false. */
   readonly whilePaused?: boolean | undefined
 }
-export interface HistoryOptions extends AbortOptions { readonly limit?: number | undefined }
+export interface HistoryOptions extends AbortOptions {
+  /** Maximum number of runs. Default: all that the job keeps. */
+  readonly limit?: number | undefined
+}
 
 /** Scheduled jobs. The group decides which worker runs each tick. */
 export interface CronApi {
@@ -219,7 +228,10 @@ export interface CronApi {
    * @throws ConflictError if there is a job of that name and `ifExists` is not given
    */
   add: (job: RemovableOptions<NewJob>, options?: AddOptions) => Promise<Job>
-  /** Changes the given options of a job, and removes those that are `null`. With a new schedule, ticks count from now on. */
+  /**
+   * Changes the given options of a job, and removes those that are `null`. The ticks of a new schedule count from now on, and `missed`
+   * decides for the overdue ones of the old schedule.
+   */
   update: (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: UpdateOptions) => Promise<Job>
   /** Removes a job and its history. The signals of its current runs abort. Throws NotFoundError if there is no such job. */
   remove: (name: string, options?: UpdateOptions) => Promise<void>
@@ -230,7 +242,7 @@ export interface CronApi {
   history: (name: string, options?: HistoryOptions) => Promise<Run[]>
   /** Starts no more runs. On a paused job, it also holds back those that were triggered with `whilePaused`. */
   pause: (name: string, options?: UpdateOptions) => Promise<Job>
-  /** Ends a pause. Ticks of the paused time are not run. */
+  /** Ends a pause. Its ticks count as skipped. `missed` decides for a single time, and for ticks that were overdue before it. */
   resume: (name: string, options?: UpdateOptions) => Promise<Job>
   /**
    * Lets a job go on from now, after a clock that was ahead has decided its future ticks. Those that were skipped come due again. Those
@@ -274,40 +286,45 @@ export interface Definition {
   readonly timeout?: number
   /** Absent for no limit. See {@link JobProgress.maxExpiries}. */
   readonly maxExpiries?: number
-  /** Set if an `at-least-once` job has asked for `missed: 'skip'`. Up to 0.7.0, that was the default. Those clients drop the field. */
+  /** Set if the job has asked for `missed: 'skip'`, so that a change of its delivery keeps that. */
   readonly skipIsChosen?: true | undefined
 }
 
 /** How far the schedule of a job is processed. The scheduler writes it in every transaction, so that concurrent schedulers conflict. */
 export interface JobProgress {
-  /** All ticks up to this time are decided. */
+  /** All ticks up to this time are decided, except those in `overdue`. */
   readonly cursor: number
+  /** Ticks that were overdue at a restart, oldest first. `missed` decides for them when the job has a worker. */
+  readonly overdue?: readonly number[] | undefined
   readonly skipped: number
   /** Newest last. */
   readonly skips?: readonly StoredSkip[]
   /** Start of an interval, from which its ticks are counted. */
-  readonly from?: number
-  /**
-   * Set after a change of the schedule or the end of a pause: ticks count from now on. The scheduler replaces it by a time of its own
-   * clock, because the clock of the process that made the change may differ.
-   */
+  readonly from?: number | undefined
+  /** Set by a change of the schedule, or of `paused`, until it is carried out: see restart.ts. */
   readonly restart?: 'schedule' | 'pause'
-  /** Set by `rewind`. The scheduler carries it out, for the same reason. */
+  readonly former?: FormerJob
+  /** Set by `rewind`. The scheduler carries it out, because the caller's clock may differ. */
   readonly rewind?: true
   /** Ticks of the runs that were triggered during the pause, and may start in it. The next `pause` or `resume` clears them. */
   readonly unpaused?: readonly number[]
   /** A copy of the job's limit. Clients up to 0.4.0 drop what they do not know from the job when they change it, but not from this row. */
   readonly maxExpiries?: number | undefined
   /** Some spans before the cursor in which no tick has had a run, oldest first. */
-  readonly gaps?: readonly Span[]
+  readonly gaps?: readonly Span[] | undefined
   /** Spans after the cursor whose ticks may have had a run before a rewind. Undefined if there was no rewind. */
-  readonly spent?: readonly Span[]
+  readonly spent?: readonly Span[] | undefined
   /** The first tick after the cursor `after`, and the offset of the time zone there in ms, by the rules of the scheduler that wrote it. */
   readonly next?: { readonly after: number, readonly tick: number, readonly offset: number } | undefined
 }
+
+/** A job before its pending restart. It counts only while the progress has this cursor. */
+export interface FormerJob extends Pick<Definition, 'schedule' | 'paused'> { readonly cursor: number }
 
 /** The time after `start`, up to and including `end`, in ms since 1970. */
 export type Span = readonly [start: number, end: number]
 
 /** A {@link Skip} as it is stored. Times are in ms since 1970. */
-export interface StoredSkip { readonly reason: SkipReason, readonly from: number, readonly to: number, readonly count?: number }
+export interface StoredSkip extends Pick<Skip, 'reason' | 'paused'> {
+  readonly from: number, readonly to: number, readonly count?: number | undefined
+}

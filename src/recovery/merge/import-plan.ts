@@ -1,6 +1,7 @@
 import { byteString, fromByteString } from '../../base/bytes.js'
 import { QUEUE_KEEP } from '../../kv/commands/queue-options.js'
 import { decodeExpiry, expiryKey } from '../../kv/rules/expiry.js'
+import { counterOf } from '../../kv/rules/increment.js'
 import { decodeNotes } from '../../kv/rules/queue-extras.js'
 import { decodeKeep, keepsItems } from '../../kv/rules/queue-finished-rows.js'
 import { encodeLink } from '../../kv/rules/queue-link-rows.js'
@@ -9,7 +10,7 @@ import { decodeTimeline, NO_TIMELINE } from '../../kv/rules/queue-timeline.js'
 import { isProgramKey, isSameValue, QUARANTINE } from '../../recipes/quarantine.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import { decodeRetention, NO_LIMIT, RETENTION_ROW } from '../../recipes/shared/retention.js'
-import { Reappends } from './other-appends.js'
+import { isUnchanged, Reappends } from './other-appends.js'
 import { outdatedProgress, withoutWorker } from './other-jobs.js'
 import type { AreTwins } from './other-appends.js'
 import type { IdPage } from './other-ids.js'
@@ -32,6 +33,8 @@ export interface ImportPart {
   /** Names of the queues that are full in this group. Their items go to quarantine. */
   readonly fullQueues: ReadonlySet<string>
   readonly areTwins: AreTwins
+  /** Keys of this group that were written only once, until the import gave them a new version. */
+  readonly seeds?: ReadonlySet<string>
   /** The ms that are left for the rows that have a ttl. */
   readonly ttls?: ReadonlyMap<KvRow, number>
   /** The priorities and delays of the rows that are items of queues. */
@@ -71,8 +74,12 @@ export async function isConflict (row: KvRow, ttl: number | undefined, own: Read
   return here !== undefined && (areTwins(here, row) || !await standsFor(here, row, ttl, own))
 }
 
-/** Returns whether this group's row makes the other group's needless: it has the same value, and does not end if that one is permanent. */
-async function standsFor (here: KvRow, row: KvRow, ttl: number | undefined, own: ReadOwn): Promise<boolean> {
+/**
+ * Returns whether this group's row makes the other group's needless: it has the same value, and does not end if that one is permanent.
+ * Two counters that were both changed after their creation have counted different things, whatever their values are.
+ */
+async function standsFor (here: KvRow, row: KvRow, ttl: number | undefined, own: ReadOwn, isSeed = isUnchanged(here)): Promise<boolean> {
+  if (!isSeed && !isUnchanged(row) && row.key[0] !== 0 && counterOf(row) !== undefined) return false
   if (!isSameValue(row.key, here.value, row.value) || here.lease !== 0) return false
   const expiry = ttl === undefined ? await own(expiryKey(here.key)) : undefined
   return expiry === undefined || decodeExpiry(expiry.value).modRevision !== here.modRevision
@@ -144,7 +151,7 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
         then.push(...anew)
         continue
       }
-      if (here !== undefined && await standsFor(here, row, ttl, own)) continue
+      if (here !== undefined && await standsFor(here, row, ttl, own, isUnchanged(here) || part.seeds?.has(byteString(row.key)))) continue
       // A queue that has only seen a progress has this row too, without a setting.
       const isUnset = here === undefined || (kind.type === 'keep' && !isKeeping(here))
       const { ops, holdsForLaterWrites } = isUnset ? takenOver(row, ttl) : await settle(source, here, row, onSplit, ttl)

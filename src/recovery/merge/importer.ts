@@ -1,10 +1,10 @@
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
-import { equalBytes } from '../../base/bytes.js'
+import { byteString, equalBytes } from '../../base/bytes.js'
 import { decodeKvResult, encodeKvCommand } from '../../kv/index.js'
 import { hasUniqueVersions } from '../../kv/rules/key-floors.js'
 import { isConfigHead } from '../../recipes/config/config-rows.js'
 import { isConflict, planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
-import { twinsIn } from './other-appends.js'
+import { isUnchanged, twinsIn } from './other-appends.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
 import { readItemTies, readItemTimings, usedSequences } from './other-items.js'
@@ -28,7 +28,7 @@ export interface ImporterPorts {
 /** Maximum number of rows in one command. */
 const MAX_ROWS = 500
 
-/** Returns the first key of a program that has different values in the two groups, or that each has appended. */
+/** Returns the first key of a program that has different values in the two groups, or that each has appended or counted in. */
 export async function findConflict ({ read, own }: Pick<ImporterPorts, 'own' | 'read'>): Promise<Uint8Array | undefined> {
   const now = await readOtherClock(read)
   for (let after: Uint8Array | undefined; ;) {
@@ -47,6 +47,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
   const now = await readOtherClock(read)
   const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
   const fullQueues = new Set<string>()
+  const seeds = new Set<string>()
   let maxRows = MAX_ROWS
   for (;;) {
     const progress = await own(progressKey(source))
@@ -67,11 +68,11 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
       if (!result.ok) throw refused(source, result.reason)
     }
     const areTwins = await twinsIn(page.rows, own)
-    if (hasSet(ports, NEEDED_SETS.keyFloors)) await rewriteAmbiguous(ports, rows, areTwins)
+    if (hasSet(ports, NEEDED_SETS.keyFloors)) await rewriteAmbiguous(ports, rows, areTwins, seeds)
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)
-    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, commandSet, areTwins }
+    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, commandSet, areTwins, seeds }
     const command = await planImport(part, own, onSplit)
     const result = await run(propose, command)
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
@@ -81,6 +82,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     // If a client has written one of these keys meanwhile, nothing was imported. A smaller page takes less time, so it is less likely to
     // fail again.
     const isDone = result.ok && result.type === 'counted' && result.count === 1
+    if (isDone) for (const { key } of rows) seeds.delete(byteString(key))
     maxRows = isDone ? MAX_ROWS : Math.max(1, Math.floor(rows.length / 2))
   }
 }
@@ -90,8 +92,13 @@ export async function jumpVersions ({ propose }: Pick<ImporterPorts, 'propose'>,
   await run(propose, { type: 'jump-versions', above })
 }
 
-/** Gives a key of this group its next version, if the other group has had the present one for a value that may differ. */
-async function rewriteAmbiguous ({ own, propose, commandSet }: ImporterPorts, rows: readonly KvRow[], areTwins: AreTwins): Promise<void> {
+/**
+ * Gives a key of this group its next version, if the other group has had the present one for a value that may differ. Adds it to `seeds`
+ * if it was unchanged until then.
+ */
+async function rewriteAmbiguous (
+  { own, propose, commandSet }: ImporterPorts, rows: readonly KvRow[], areTwins: AreTwins, seeds: Set<string>
+): Promise<void> {
   const commands: Uint8Array[] = []
   for (const row of rows) {
     const { key, value, version } = row
@@ -100,6 +107,7 @@ async function rewriteAmbiguous ({ own, propose, commandSet }: ImporterPorts, ro
     if (here === undefined || here.version > version || (here.version === version && equalBytes(here.value, value))) continue
     // Some twins are known only while both are unchanged.
     if (areTwins(here, row) && !areTwins({ ...here, modRevision: Infinity }, row)) continue
+    if (isUnchanged(here)) seeds.add(byteString(key))
     commands.push(encodeKvCommand({ type: 'rewrite', key }))
   }
   if (commands.length > 0) await propose(commands)

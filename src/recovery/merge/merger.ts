@@ -218,7 +218,8 @@ export class Merger {
     if (founded !== undefined && (waitsFor === undefined || accepts.length > 0)) return false
     const key = await findConflict(this.#rowsOf(other, signal))
     if (key === undefined) return true
-    const what = `the two groups have different values for ${showKey(key)}, or have each appended a key of this name`
+    const what = `the two groups have different values for ${showKey(key)}, or have each appended a key of this name, ` +
+      'or have each changed this counter'
     this.#report('none', clusterId, `${what}, so they merge only with the option onSplit`)
     await this.#commit(group, [], now => afterConflict(now, clusterId))
     this.#repeater.kick()

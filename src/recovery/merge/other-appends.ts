@@ -7,7 +7,7 @@ type ReadOwn = (key: Uint8Array) => Promise<KvRow | undefined>
 /** Returns whether two rows of one name are *twins*: each group has appended its own. */
 export type AreTwins = (here: KvRow, other: KvRow) => boolean
 
-const isUnchanged = ({ createRevision, modRevision }: KvRow): boolean => createRevision === modRevision
+export const isUnchanged = ({ createRevision, modRevision }: KvRow): boolean => createRevision === modRevision
 const isFromMerge = (row: KvRow): boolean => isUnchanged(row) && row.modTime === undefined
 
 /** Returns whether the rows are twins by their values. After an import, the number of an appended key need not be its revision. */

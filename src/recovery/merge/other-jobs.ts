@@ -1,6 +1,6 @@
 import { utf8Bytes } from '../../base/bytes.js'
-import { sameSchedule } from '../../recipes/cron/job.js'
 import { decodeRecord, encodeRecord, isOver, parseKey, progressKey } from '../../recipes/cron/rows.js'
+import { sameSchedule } from '../../recipes/cron/schedule.js'
 import type { KvRow, TxnOp } from '../../kv/commands/kv-types.js'
 
 /** No lease has this id, so the scheduler treats the worker as lost. */

@@ -173,7 +173,7 @@ describe('ticks that are not run', () => {
     const slow = await work(async () => { await takes(slow, 7_000) })
     await world.advance(9_000)
     const skips = (await world.run(leader.cron.get('j')))?.skips ?? []
-    expect(skips.map(({ reason, from, to, count }) => [reason, (from.getTime() - start) / 1_000, (to.getTime() - start) / 1_000, count])).toEqual([['missed', 2, 6, undefined], ['busy', 10, 16, 4]])
+    expect(skips.map(({ reason, from, to, count }) => [reason, (from.getTime() - start) / 1_000, (to.getTime() - start) / 1_000, count])).toEqual([['missed', 2, 6, 3], ['busy', 10, 16, 4]])
     expect(steps()).toEqual([8, 18])
   })
 })

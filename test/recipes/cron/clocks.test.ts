@@ -54,16 +54,17 @@ describe('ticks follow the clock of the leader', () => {
     })
   }
 
-  it('if the job is resumed before a scheduler has seen its schedule', async () => {
+  it('from the time of the call, if no scheduler runs until an hour later', async () => {
     await scheduler.stop()
+    const before = world.clock.wall()
     await world.run(leader.cron.add(job({ paused: true })))
     await world.run(leader.cron.resume('j'))
     await world.run(world.work(world.client(), 'j'))
     await world.advance(HOUR)
     expect((await world.run(leader.cron.get('j')))?.next?.getTime()).toBeGreaterThan(world.clock.wall())
     scheduler.start()
-    const start = await world.start('j')
     await world.advance(10_500)
-    expect(world.ticks()).toEqual([start + 10_000])
+    expect(world.ticks().map(tick => Math.floor((tick - before) / 1_000))).toEqual([3_600, 3_610])
+    expect((await world.run(leader.cron.get('j')))?.skipped).toBe(359)
   })
 })

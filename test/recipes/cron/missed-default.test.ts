@@ -29,15 +29,17 @@ it.each([
   expect(world.calls).toHaveLength(runs)
 })
 
-it('a job of 0.7.0 keeps its default at each declaration, until it is told otherwise', async () => {
+it('a job that 0.7.0 has stored keeps the default of that release, until it is replaced', async () => {
   await declare({})
   const stored = JSON.parse(await world.run(leader.getText(jobKey('j'))) ?? '') as object
   await world.run(leader.set(jobKey('j'), JSON.stringify({ ...stored, missed: 'skip' })))
-  for (const found of [await declare({}), await declare({}, 'update'), await declare({ missed: null }, 'update')]) {
-    expect(found).toMatchObject({ missed: 'skip', version: 2 })
-  }
-  await world.run(leader.cron.update('j', { missed: 'once' }))
+  for (const ifExists of ['keep', 'update'] as const) expect(await declare({}, ifExists)).toMatchObject({ missed: 'skip', version: 2 })
   expect(await declare({})).toMatchObject({ missed: 'once', version: 3 })
+})
+
+it('a written "skip" stays when the delivery changes', async () => {
+  await declare({ delivery: 'at-most-once', missed: 'skip' })
+  expect(await declare({}, 'update')).toMatchObject({ delivery, missed: 'skip' })
 })
 
 it('a job gets the default again when its declaration drops the option, or changes the delivery', async () => {

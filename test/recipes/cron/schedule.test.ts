@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../../src/errors.js'
-import { checkCron, lastTicks, ticksOf } from '../../../src/recipes/cron/schedule.js'
+import { checkCron, countTicks, lastTicks, ticksOf } from '../../../src/recipes/cron/schedule.js'
 import type { StoredSchedule, Ticks } from '../../../src/recipes/cron/schedule.js'
 
 const cron = (expression: string, timeZone = 'UTC'): Ticks => ticksOf({ cron: expression, timeZone })
@@ -201,5 +201,26 @@ describe('the last ticks', () => {
     [0, { every: 1_000 }, -1e20], [0, { every: 'x' }, 'y'], [{}, { at: {} }]
   ])('are a limited number even for invalid rows (%#)', (after, schedule, from) => {
     expect(lastTicks(ticksOf(schedule as StoredSchedule, from as number | undefined), after as number, 1.7e12, 100).length).toBeLessThanOrEqual(100)
+  })
+})
+
+describe('the count of ticks', () => {
+  it('is that of going through them, also when the clocks change', () => {
+    const expression = fc.constantFrom('*/20 * * * *', '5,50 7,37 1-3 * * *', '30 2 * * *', '15 */30 * * * SAT,SUN', '@hourly', '@daily')
+    const time = fc.integer({ min: -30 * H, max: 30 * H })
+    fc.assert(fc.property(expression, fc.constantFrom(...CHANGES), time, time, (expression, [timeZone, at], one, other) => {
+      const [after, until] = [Date.parse(at) + Math.min(one, other), Date.parse(at) + Math.max(one, other)]
+      const ticks = cron(expression, timeZone)
+      let count = 0
+      for (let tick = ticks.next(after); tick !== undefined && tick <= until; tick = ticks.next(tick)) count++
+      expect(countTicks({ cron: expression, timeZone }, ticks, after, until)).toBe(count)
+    }), { numRuns: 60, seed: 1 })
+  })
+
+  it('covers a year of seconds, and gives up on ten', () => {
+    const schedule = { cron: '* * * * * *', timeZone: 'Europe/Berlin' }
+    const count = (years: number): number | undefined =>
+      countTicks(schedule, ticksOf(schedule), Date.UTC(2025, 0), Date.UTC(2025 + years, 0))
+    expect([count(1), count(10)]).toEqual([365 * 86_400, undefined])
   })
 })

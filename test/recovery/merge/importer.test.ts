@@ -656,3 +656,17 @@ describe('the retention of a configuration and of a log', () => {
     expect(await winner.get('\0log/l\0a')).toBe('500')
   })
 })
+
+describe('counters with equal values', () => {
+  it.each([
+    [['10', '9'], ['10', '9'], true], [['9'], ['9'], false], [['9'], ['10', '9'], false], [['10', '9'], ['9'], false],
+    [['a', 'b'], ['a', 'b'], false]
+  ])('after the writes %j and %j are a conflict: %s', async (own, other, isConflict) => {
+    const { winner, loser } = await pair()
+    for (const value of own) await winner.run(kvPut('stock', value))
+    for (const value of other) await loser.run(kvPut('stock', value))
+    expect(text(await findConflict(winner.ports(loser)))).toBe(isConflict ? 'stock' : undefined)
+    await importState(winner.ports(loser), 'keep-both')
+    expect(await quarantined(winner, 'stock')).toBe(isConflict ? '9' : undefined)
+  })
+})

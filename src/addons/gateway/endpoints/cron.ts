@@ -104,8 +104,8 @@ export const cronEndpoints: readonly Endpoint[] = [
     method: 'GET',
     path: '/v1/cron/{name}',
     tag,
-    summary: 'Read a job and its latest runs',
-    query: z.strictObject({ runs: queryNumber(0, 1_000).prefault(20).describe('Maximum number of runs') }),
+    summary: 'Read a job and its runs',
+    query: z.strictObject({ runs: queryNumber(0, 10_000).optional().describe('Maximum number of runs. Default: all that the job keeps') }),
     answers: { 200: { description: 'The job', body: job.extend({ runs: z.array(run).describe('Newest first') }) } },
     handle: async ({ client, params, query, signal }) => {
       const name = params.text('name')
