@@ -92,12 +92,15 @@ export class JobLog {
       if (fresh.length > 0) this.fail(`at revision ${revision}, ${fresh.join(' and ')} are to be run, though it was to count from then on`)
       return
     }
-    const due = secondsIn(before.cursor, after.cursor).slice(missed === 'all' ? -MAX_CATCH_UP : -1)
-    const skipped = after.skipped - before.skipped - dropped
+    const passed = [...before.overdue ?? [], ...secondsIn(before.cursor, after.cursor)].filter(tick => after.overdue?.includes(tick) !== true)
+    const due = passed.slice(missed === 'all' ? -MAX_CATCH_UP : -1)
+    // Without the ticks that `missed` leaves out in any case.
+    const skipped = after.skipped - before.skipped - dropped - (passed.length - due.length)
     const what = `at revision ${revision}, it was decided up to ${after.cursor} (${before.cursor} before): ${fresh.join(' and ') || 'none'} to be run, ${skipped} skipped`
     if (!fresh.every(tick => due.includes(tick))) this.fail(`${what}; not all of them are due`)
-    // Ticks that are too old are neither run nor counted as skipped.
-    if (missed === 'skip' ? fresh.length + skipped > due.length : fresh.length + skipped !== due.length) this.fail(`${what}; ${due.length} are due`)
+    if (fresh.length + skipped !== due.length) this.fail(`${what}; ${due.length} are due`)
+    // With `skip`, the last tick may be too old.
+    if (missed === 'skip' && skipped > 0 && after.skips?.some(({ reason, to }) => reason === 'missed' && to === due[0]) === true) return
     const open = [...this.runs].filter(([tick, run]) => !fresh.includes(tick) && !isOver(run))
     if (overlap === 'skip') {
       if (open.length > 0 && fresh.length > 0) this.fail(`${what}, while ${open[0]?.[0]} has not ended`)
