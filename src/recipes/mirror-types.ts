@@ -39,9 +39,9 @@ export interface Mirror<V> extends Iterable<[string, V]>, AsyncDisposable {
   has: (key: string | Uint8Array) => boolean
   /** Iterates over the keys in byte order, as of the call. Throws InvalidArgumentError at a key that is not UTF-8. */
   keys: () => IteratorObject<string, undefined>
-  /** Like `keys`, for the values. Throws InvalidValueError at an invalid one. */
+  /** Like `keys`, for the values. Leaves out an invalid one, with a warning of the process. `get` of its key throws the reason. */
   values: () => IteratorObject<V, undefined>
-  /** Like `keys`, for pairs of key and value. Throws InvalidValueError at an invalid value. */
+  /** Like `values`, for pairs of key and value. */
   entries: () => IteratorObject<[string, V], undefined>
   /** Stops following the changes, and frees the copy. */
   close: () => Promise<void>

@@ -189,7 +189,10 @@ describe('a mirror of JSON', () => {
     mirror.get('f/good')?.on.push('b')
     expect(mirror.get('f/good')).toEqual({ on: ['a'] })
     expect(() => mirror.get('f/bad')).toThrow(InvalidValueError)
-    expect(() => [...mirror]).toThrow('f/bad')
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    expect([[...mirror], [...mirror.values()]]).toEqual([[['f/good', { on: ['a'] }]], [{ on: ['a'] }]])
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('"f/bad"'), expect.objectContaining({ code: 'RAFTMESH_INVALID_VALUE' })]])
+    warn.mockRestore()
   })
 
   it('makes a new instance of a class for each read, which an asynchronous schema cannot', async () => {

@@ -1,8 +1,9 @@
 import { checkDuration, checkOneOf, checkOptions, checkSize, toKeyBytes } from '../../../base/arguments.js'
 import { copyOf, fromByteString, isWithin } from '../../../base/bytes.js'
 import { printAs } from '../../../base/print-as.js'
+import { warnOnce } from '../../../base/warn.js'
 import { showKey } from '../../../api/validate.js'
-import { ClosedError, InvalidArgumentError } from '../../../errors.js'
+import { ClosedError, InvalidArgumentError, InvalidValueError } from '../../../errors.js'
 import { toSpan } from '../../protocol/spans.js'
 import { notText, textOfKey, toKey, toText } from '../kv-operations.js'
 import { MirrorFeed } from './mirror-feed.js'
@@ -63,17 +64,29 @@ class KvMirror<V> implements Mirror<V> {
   has (key: Key): boolean { return this.#loaded.feed.rows.get(this.#checkKey(key)) !== undefined }
 
   keys (): IteratorObject<string, undefined> { return this.#loaded.feed.rows.sorted().values().map(([key]) => keyText(key)) }
-  values (): IteratorObject<V, undefined> { return this.#loaded.feed.rows.sorted().values().map(([, row]) => row.read()) }
+  values (): IteratorObject<V, undefined> { return this.#valid().map(([, value]) => value) }
 
-  entries (): IteratorObject<[string, V], undefined> {
-    return this.#loaded.feed.rows.sorted().values().map(([key, row]): [string, V] => [keyText(key), row.read()])
-  }
+  entries (): IteratorObject<[string, V], undefined> { return this.#valid().map(([key, value]) => [keyText(key), value]) }
 
   [Symbol.iterator] (): Iterator<[string, V]> { return this.entries() }
 
   async close (): Promise<void> { this.#loaded.feed.end(new ClosedError(`${this.#loaded.name} is closed: open another with mirror()`)) }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  /** One invalid value must not hide the others. A pair has no place for its error, so that becomes a warning. */
+  #valid (): IteratorObject<[string, V], undefined> {
+    return this.#loaded.feed.rows.sorted().values().flatMap(([key, row]): Array<[string, V]> => {
+      try {
+        return [[key, row.read()]]
+      } catch (error) {
+        if (!(error instanceof InvalidValueError)) throw error
+        warnOnce('RAFTMESH_INVALID_VALUE', `${this.#loaded.name} leaves ${showKey(fromByteString(key))} out of its loops, because the ` +
+          'value is invalid: get() of that key throws the reason. Correct or delete the key')
+        return []
+      }
+    })
+  }
 
   /** A key outside the prefix would look as if it did not exist. */
   #checkKey (key: Key): Uint8Array {
