@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { COMMAND_SET, LEAST_COMMAND_SET } from '../../src/base/command-set.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
+import { LEAST_COMMAND_SET } from '../../src/base/old-releases.js'
 import { serveHttp } from '../../src/addons/gateway/index.js'
 import * as raftmesh from '../../src/index.js'
 import { dataFolder, FIXTURES, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/nodes.js'
@@ -113,7 +114,7 @@ describe.each(cases)('the fixture "%s" of format %i', (fixture, format) => {
   })
 })
 
-it('a group of command set 1 opens whole with a voter that is dead for good, and has the commands of 0.7.0', async () => {
+it('a group of command set 1 opens whole with a voter that is dead for good, and has the commands of 0.8.0', async () => {
   const { namespaces } = JSON.parse(readFileSync(join(dataFolder(5), 'group.json'), 'utf8')) as Expected
   await using opened = await openFixture(raftmesh, 5, 'group', 1)
   for (const host of opened.hosts) {

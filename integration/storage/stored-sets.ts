@@ -1,11 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { COMMAND_SET, LEAST_COMMAND_SET } from '../../src/base/command-set.js'
+import { policyOf } from '../../src/access/policy-edits.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
+import { LEAST_COMMAND_SET } from '../../src/base/old-releases.js'
 import * as raftmesh from '../../src/index.js'
 import { joinAll, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/set-10/node.js'
 import { clusterIds, FIXTURES, LOST } from '../../test/compatibility/stored-data/set-11/node.js'
-import { loseRun, SEATS } from '../../test/compatibility/stored-data/set-13/node.js'
+import { loseRun, partsOf, SEATS } from '../../test/compatibility/stored-data/set-13/node.js'
 import type { FixtureSet } from '../../test/compatibility/stored-data/set-11/node.js'
 
 export const POLL = { timeout: 60_000 }
@@ -61,6 +63,8 @@ export function testFixtureSet ({ commandSet, data, readContent }: FixtureSet): 
       // The third voter is dead for good, and has not said which set it knows.
       await (await old.clusters.jobs.lock('after the upgrade')).release()
       expect(old.clusters.jobs.stats().commandSet).toBe(LEAST_COMMAND_SET)
+      // A founding time of today would let a younger group of its name take precedence.
+      await expect.poll(() => policyOf(partsOf(old.clusters.jobs).group.status().configuration), POLL).toMatchObject({ founded: 0, machine: 'built-in' })
       await using recovered = await openFixture(raftmesh, data, 'recovered', [a.node, b.node])
       const joining = joinAll(raftmesh, recovered.node, 'join')
       if (asksFirst) {

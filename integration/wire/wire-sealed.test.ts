@@ -4,6 +4,7 @@ import { clusterId, linked, linkNode } from './wire-link-nodes.js'
 import { KeyRing, generateEncryptionKey } from '../../src/crypto/index.js'
 import { FramedStream } from '../../src/wire/stream/framed-stream.js'
 import { CommandConnections, CommandFrame, CommandServer, Consistency, TRANSPORT_PROTOCOL } from '../../src/wire/index.js'
+import { COMMAND_MINOR } from '../../src/wire/command/commands.js'
 import { decodeLinkFrame, encodeBatches, encodeHello } from '../../src/wire/link/link-frames.js'
 import { encodeGroupMessages } from '../../src/wire/link/messages.js'
 import { Inbox } from './wire-nodes.js'
@@ -210,7 +211,7 @@ describe('encrypted commands', () => {
           })])
         }
       })
-      framed.send([CommandFrame.encode({ requests: [], responses: [], cancels: [], hello: { major: 1, minor: 0, salt: new Uint8Array(32) } })])
+      framed.send([CommandFrame.encode({ requests: [], responses: [], cancels: [], hello: { major: 1, minor: COMMAND_MINOR, salt: new Uint8Array(32) } })])
     })
     const c = await connections.get(server.peer)
     await expect(c.request(get(), { keys: ring() })).rejects.toMatchObject({ name: 'EncryptionKeyError', message: 'no key' })
@@ -225,7 +226,7 @@ describe('encrypted commands', () => {
         const { requests, sealed } = CommandFrame.decode(bytes)
         heard.push(requests.length + (sealed?.boxes.length ?? 0))
       } })
-      framed.send([CommandFrame.encode({ requests: [], responses: [], cancels: [], hello: { major: 1, minor: 0 } })])
+      framed.send([CommandFrame.encode({ requests: [], responses: [], cancels: [], hello: { major: 1, minor: COMMAND_MINOR } })])
     })
     const c = await connections.get(server.peer)
     await expect(c.request(get(), { keys: ring() })).rejects.toMatchObject({ name: 'EncryptionKeyError', message: expect.stringContaining('without encryption'), outcome: 'refused' })

@@ -34,19 +34,13 @@ import type { Configuration } from '../raft/types.js'
  */
 export const COMMAND_SET = 16
 
-/** The command set of 0.7.0, which every running node knows. No leader serves with an older one, so only stored data has those. */
-export const LEAST_COMMAND_SET = 14
-
-/** Ends the refusal of a node of 0.6.0 or earlier. */
-export const HOW_TO_UPGRADE = 'Upgrade all nodes to 0.7.0 first, or stop all nodes and upgrade them together: see docs/upgrades.md'
-
 /** The first command set that has each of these features. */
 export const NEEDED_SETS = {
   kvCommands: 4, dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, followedJobs: 7, keyedJobs: 7,
   machineKind: 8, sequenceFloor: 9, itemTimes: 10, uncountedTimes: 11, recoveryVerdicts: 11, deadRules: 12, fingerprints: 13,
   streamedSnapshots: 14,
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
-  boundedCounters: 15, offers: 15,
+  boundedCounters: 15,
   exactExpiry: 16,
   notedJumps: 16,
   heldTickets: 16,

@@ -27,7 +27,7 @@ export function checkBuiltIn (namespace: string, configuration: Configuration): 
 
 /** Returns the policy with the record of the built-in machine, if a leader with that machine should add it. */
 export function recordBuiltIn (configuration: Configuration): string | undefined {
-  if (policyOf(configuration).machine !== undefined || commandSetOf(configuration) < NEEDED_SETS.builtInKind) return undefined
+  if (policyOf(configuration).machine !== undefined) return undefined
   const policy = withBuiltIn(configuration.policy)
   return policy.length <= MAX_POLICY_LENGTH ? policy : undefined
 }

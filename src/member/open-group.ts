@@ -1,4 +1,5 @@
-import { commandSetOf, LEAST_COMMAND_SET } from '../base/command-set.js'
+import { commandSetOf } from '../base/command-set.js'
+import { LEAST_COMMAND_SET } from '../base/old-releases.js'
 import { logInfo } from '../base/log.js'
 import { OUTAGE_NOTICE_MS, Stalls } from '../base/outage-notice.js'
 import { KvMachine, quotaBudget } from '../kv/index.js'
@@ -16,6 +17,7 @@ import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
 import { VoterReadiness } from './voter-readiness.js'
 import { checkBuiltIn, checkStoredKind, recordBuiltIn } from './machine-kind.js'
+import { foundedPolicy } from '../access/policy-edits.js'
 import { oldSetText } from '../requests/member/old-members.js'
 import { checkProgram } from '../requests/member/machine-version.js'
 import { Membership } from './membership/membership.js'
@@ -173,7 +175,8 @@ export class OpenGroup {
         namespace, storage, machine, timings, snapshots, leaseReads,
         peerId: node.self.toString(),
         closes: closesLog,
-        leastCommandSet: LEAST_COMMAND_SET,
+        // Without a founding time, the group would take the moment of the raise for it.
+        least: { commandSet: LEAST_COMMAND_SET, policy: configuration => foundedPolicy(configuration, 0) },
         checkConfiguration: configuration => {
           if (host.machineKind === undefined) checkBuiltIn(namespace, configuration)
           else host.machineKind.check(configuration)
@@ -269,7 +272,7 @@ export class OpenGroup {
     return this.#stops.hasEnded ? undefined : this.hang ?? this.#readiness?.whyBehind() ?? this.#whyOldSet()
   }
 
-  /** A leader of 0.7.0 keeps an old command set while a member is silent, and refuses many calls of this member then. */
+  /** A leader of 0.8.0 keeps an old command set while a member is silent, and refuses many calls of this member then. */
   #whyOldSet (): string | undefined {
     if (this.membership.commandSets?.isComplete !== false || this.host.member.leader === undefined) return undefined
     const { configuration, id } = this.group.status()

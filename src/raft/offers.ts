@@ -28,7 +28,7 @@ export function recordOffer (s: RaftState, p: Progress, index: number): boolean 
   // A lease read could not be answered at once while an offer is open.
   if (s.options.leaseReads || !s.termCommitted || s.configurationPending || isJoint(s.configuration)) return false
   if (p.state !== 'replicate' || !s.tracker.isMajority(voter => voter === p || voter.id === s.id)) return false
-  if (s.options.mayOffer?.(p.id, s.configuration) !== true) return false
+  if (s.options.mayOffer?.(p.id) !== true) return false
   s.tracker.offers.set(p.id, Math.max(index, s.tracker.offers.get(p.id) ?? 0))
   return true
 }

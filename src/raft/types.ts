@@ -223,8 +223,8 @@ export interface RaftOptions {
   readonly closes?: (policy: string | undefined) => boolean
   /** Returns whether a member with an empty log should get a snapshot, although the leader still has all entries. Default: never. */
   readonly prefersSnapshot?: () => boolean
-  /** Returns whether a voter knows offers, and can be expected to store entries now. Default: never. */
-  readonly mayOffer?: (member: MemberId, configuration: Configuration) => boolean
+  /** Returns whether a voter can be expected to store entries now. Default: never. */
+  readonly mayOffer?: (member: MemberId) => boolean
 }
 
 /** The state that storage has loaded at start. */

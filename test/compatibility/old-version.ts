@@ -10,14 +10,17 @@ import type * as current from '../../src/index.js'
 /** The main entry point of some version of the package. */
 export type Raftmesh = typeof current
 
-/** Version 0.7.0. Programs that follow its docs keep working, and its groups upgrade node by node. */
-export const LAST_RELEASE = 'b9e3c4c'
-export const LAST_COMMAND_SET = 14
+/** Version 0.8.0. Programs that follow its docs keep working, and its groups upgrade node by node. */
+export const LAST_RELEASE = '56d97544'
+export const LAST_COMMAND_SET = 15
+
+/** Version 0.7.0, the newest one whose members and clients are refused. */
+export const REFUSED_RELEASE = 'b9e3c4c'
 
 /** The release that wrote the fixtures of format 5. */
 export const FORMAT_5_RELEASE = '078fb78'
 
-/** Version 0.2.0, with command set 10. Tests let it write data, and meet a node of today. */
+/** Version 0.2.0, with command set 10. A test lets it write data. */
 export const SET_10_RELEASE = 'b6c138e'
 
 /** The last commit with format 2 of the data directory. */
@@ -26,6 +29,7 @@ export const OLDER_COMMIT = '39b0141'
 /** The variable that can name a built checkout, for each release that tests run. */
 const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
   [SET_10_RELEASE, 'SET_10_CHECKOUT'],
+  [REFUSED_RELEASE, 'REFUSED_RELEASE_CHECKOUT'],
   [LAST_RELEASE, 'LAST_RELEASE_CHECKOUT']
 ])
 

@@ -1,6 +1,6 @@
 /** Fills the cache with the builds and tarballs that the long tests need, so that no test has to wait for one. */
 import { packedCommit, packedWorkingTree } from '../../integration/support/projects.js'
-import { builtCheckout, LAST_RELEASE, OLDER_COMMIT, SET_10_RELEASE } from './old-version.js'
+import { builtCheckout, LAST_RELEASE, OLDER_COMMIT, REFUSED_RELEASE, SET_10_RELEASE } from './old-version.js'
 
 async function prepare (name: string, make: () => Promise<string>): Promise<void> {
   const start = performance.now()
@@ -13,5 +13,7 @@ async function prepare (name: string, make: () => Promise<string>): Promise<void
 }
 
 await prepare('the tarball of the working tree', packedWorkingTree)
-for (const commit of [LAST_RELEASE, SET_10_RELEASE, OLDER_COMMIT]) await prepare(`the build of ${commit}`, async () => await builtCheckout(commit))
+for (const commit of [LAST_RELEASE, REFUSED_RELEASE, SET_10_RELEASE, OLDER_COMMIT]) {
+  await prepare(`the build of ${commit}`, async () => await builtCheckout(commit))
+}
 await prepare(`the tarball of ${LAST_RELEASE}`, async () => await packedCommit(LAST_RELEASE))

@@ -32,7 +32,7 @@ describe('the command set of a group', () => {
     /** Restarts these members. The list gets the committed set at each announcement of a leader. */
     async function reopened (world: World, announced: unknown[], peers = ['a', 'b']): Promise<void> {
       for (const peer of peers) {
-        const { handle } = await world.add(peer, world.crash(peer)).open('/raft/a', [], { leastCommandSet })
+        const { handle } = await world.add(peer, world.crash(peer)).open('/raft/a', [], { least: { commandSet: leastCommandSet } })
         handle.addEventListener('leader', ({ detail: { role } }) => {
           if (role === 'leader') announced.push(handle.status().committedConfiguration.commandSet)
         })

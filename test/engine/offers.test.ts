@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { NEEDED_SETS } from '../../src/base/command-set.js'
 import { NO_NODE_FACTS } from '../../src/base/group-safety.js'
 import { command, World } from './support/world.js'
 import type { NodeFacts } from '../../src/base/group-safety.js'
@@ -9,7 +8,7 @@ import type { NodeFacts } from '../../src/base/group-safety.js'
  * that the follower has applied. It has no readers, so it would gather entries.
  */
 async function appliedByOffers (trouble: (peer: string) => Partial<NodeFacts>): Promise<number> {
-  const world = await World.group(['a', 'b', 'c'], { hasReaders: () => false, leastCommandSet: NEEDED_SETS.offers })
+  const world = await World.group(['a', 'b', 'c'], { hasReaders: () => false })
   await world.propose('first')
   await world.pass(100)
   const [{ handle, node }, [follower]] = [await world.leader(), world.followers()]

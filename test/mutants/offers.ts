@@ -130,14 +130,5 @@ export const offers = [
       caughtBy: 'offers',
       seeds: 1000
     }
-  ]),
-  ...inFile('src/engine/group/hosted-group.ts', [
-    {
-      name: 'offer-to-older-member',
-      bug: 'A leader makes offers before all members know them',
-      find: 'commandSetOf(configuration) >= NEEDED_SETS.offers &&',
-      replace: '',
-      caughtBy: 'test/simulation/nodes/offers.test.ts'
-    }
   ])
 ]

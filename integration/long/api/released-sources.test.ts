@@ -17,10 +17,10 @@ const EXAMPLE_EXCEPTIONS: Exceptions = {}
 const UNDECLARED = 'uses a name that it neither imports nor declares'
 
 const SNIPPET_EXCEPTIONS: Exceptions = {
-  "b9e3c4c docs/operating/pm2.md:9 + 8: Type 'string | undefined'": 'is JavaScript that indexes its own array, which the strictest settings refuse',
-  "b9e3c4c docs/operating/pm2.md:9 + 11: Property 'code'": 'is JavaScript, and its release types that event with a plain Error too',
-  "b9e3c4c examples/control-plane/README.md:14 + 1: Cannot find name 'Tenants'": UNDECLARED,
-  "b9e3c4c examples/control-plane/README.md:14 + 2: Cannot find name 'Node'": UNDECLARED
+  "56d97544 docs/operating/pm2.md:9 + 8: Type 'string | undefined'": 'is JavaScript that indexes its own array, which the strictest settings refuse',
+  "56d97544 docs/operating/pm2.md:9 + 11: Property 'code'": 'is JavaScript, and its release types that event with a plain Error too',
+  "56d97544 examples/control-plane/README.md:14 + 1: Cannot find name 'Tenants'": UNDECLARED,
+  "56d97544 examples/control-plane/README.md:14 + 2: Cannot find name 'Node'": UNDECLARED
 }
 
 /** Helia is too large for a dependency, so the packages of its snippet have the type `any` here. `helia.test.ts` installs them. */

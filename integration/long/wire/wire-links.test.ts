@@ -207,7 +207,7 @@ describe('links', () => {
     expect(a.links.stats().abandoned).toBeGreaterThan(0)
   })
 
-  it.each([[2, 0, 'not 2.0'], [1, 3, 'to 0.7.0 first']])('refuse version %i.%i, with an error that says why', async (major, minor, text) => {
+  it.each([[2, 0, 'not 2.0'], [1, 4, 'to 0.8.0 first']])('refuse version %i.%i, with an error that says why', async (major, minor, text) => {
     const a = await start()
     const { framed, replies, closed } = await raw(a)
     framed.send([encodeHello('control', major, minor)])

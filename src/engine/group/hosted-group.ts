@@ -1,5 +1,4 @@
 import { raceSignal } from 'race-signal'
-import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { UnknownOutcomeError } from '../../errors.js'
 import { membersOf } from '../../raft/configuration.js'
 import { FRESH_MARK, MARK } from '../../raft/mark.js'
@@ -260,8 +259,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   #makeCore (state: InitialState | RestingMember): Core {
     const init = this.#init
     const options = raftOptions(this.self, tickPlan(init.timings), init, groupLimits(init), this.#host.random)
-    const mayOffer: typeof options.mayOffer = (member, configuration) =>
-      commandSetOf(configuration) >= NEEDED_SETS.offers && takesEntries(this.#host.facts, member)
+    const mayOffer: typeof options.mayOffer = member => takesEntries(this.#host.facts, member)
     return new Raft({ ...options, prefersSnapshot: () => this.#prefersSnapshot(), mayOffer }, state)
   }
 

@@ -328,7 +328,7 @@ export class MemberQueries {
       if (query.ttls !== true) return { ...page, index, age }
       const rows = await this.#withTtls(page, readable, view)
       this.#checkStillOpen(group)
-      return { ...page, rows, ttls: true, index, age }
+      return { ...page, rows, index, age }
     }
     const isList = listed !== undefined || query.view === NEW_VIEW
     // A tick may delete an expiry while the page is read, and its key would then look permanent.

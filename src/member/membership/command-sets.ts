@@ -1,9 +1,8 @@
 import { Backoff } from '../../base/async/backoff.js'
 import { Repeater } from '../../base/async/repeater.js'
-import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
+import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { MembershipError, messageOf } from '../../errors.js'
 import { incarnationOf, peerOf } from '../../wire/index.js'
-import { foundedPolicy } from '../../access/policy-edits.js'
 import { allMembers, isMember } from '../../requests/protocol/group-view.js'
 import { outdatedError } from '../../requests/protocol/outdated.js'
 import type { MemberView } from '../context/member-state.js'
@@ -150,9 +149,7 @@ export class CommandSets {
     const { configuration, configurationIndex } = group.status()
     const commandSet = this.#commonSet(configuration)
     if (commandSet <= commandSetOf(configuration)) return
-    // Otherwise the group would take this moment for its founding time.
-    const policy = commandSet >= NEEDED_SETS.waitingGroups ? foundedPolicy(configuration, 0) : undefined
-    await group.changeMembers([], { expectedIndex: configurationIndex, commandSet, ...policy === undefined ? {} : { policy } })
+    await group.changeMembers([], { expectedIndex: configurationIndex, commandSet })
   }
 
   #commonSet (configuration: Configuration): number {

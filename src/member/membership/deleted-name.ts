@@ -66,7 +66,7 @@ export async function restOfDeleted (member: DeletedMember, signal: AbortSignal)
   // A process that was paused may read of the deletion from a connection that has closed since. Its first request then fails.
   for (const endsAt = clock.now() + REQUEST_MS; clock.now() < endsAt; await pause(clock, RETRY_MS, signal)) {
     const marker = await firstMarker(member, group.clusterId, signal)
-    // A marker of 0.7.0 has no time.
+    // A marker that 0.7.0 has stored has no time.
     if (marker !== undefined) return Math.min(marker.restMs ?? longestLease(state), MAX_LEASE_TTL)
   }
   return Math.max(longestLease(state), UNKNOWN_LEASE_MS)

@@ -5,7 +5,7 @@ import {
 import { MembershipError, NotAuthorizedError, UnknownNamespaceError } from '../../errors.js'
 import { nextLeader } from '../../engine/index.js'
 import { pause } from '../../base/async/signals.js'
-import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
+import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
 import { logInfo } from '../../base/log.js'
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
@@ -420,8 +420,7 @@ export class Membership {
   /** Commits the founding time of a new group. It cannot be in the first log entry, because the clocks of the founders differ. */
   async recordFounding (): Promise<void> {
     const { group, host: { access, editPolicy, options, node: { clock } } } = this
-    const hasSet = commandSetOf(group.status().configuration) >= NEEDED_SETS.waitingGroups
-    if (!hasSet || access.policy?.founded !== undefined || options.poolRights !== undefined) return
+    if (access.policy?.founded !== undefined || options.poolRights !== undefined) return
     const now = Math.round(clock.wall())
     await editPolicy(group, configuration => foundedPolicy(configuration, now))
   }

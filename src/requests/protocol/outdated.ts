@@ -1,7 +1,6 @@
 import { InvalidArgumentError, MembershipError } from '../../errors.js'
 import { UNDECODABLE } from '../../api/kv-limits.js'
-import { LEAST_COMMAND_SET } from '../../base/command-set.js'
-import { featureOf, KvCommandError, neededSet } from '../../kv/index.js'
+import { featureOf, KvCommandError } from '../../kv/index.js'
 import { failureOf } from '../../wire/index.js'
 import type { PendingCommand, PendingWrite } from './pending-write.js'
 import type { Proposed } from './proposed.js'
@@ -34,9 +33,7 @@ export function explainRefused (proposed: Proposed, write: PendingWrite, refuser
 function asOutdated (message: string, command: PendingCommand | undefined, { namespace, peer }: Refuser): MembershipError | undefined {
   if (command === undefined || !message.startsWith(UNDECODABLE)) return undefined
   try {
-    const { decoded } = command
-    if (neededSet(decoded) <= LEAST_COMMAND_SET) return undefined
-    return outdatedError(featureOf(decoded), namespace, [peer?.toString() ?? 'its leader'])
+    return outdatedError(featureOf(command.decoded), namespace, [peer?.toString() ?? 'its leader'])
   } catch (error) {
     // The member is right: this version cannot decode the command either.
     if (error instanceof KvCommandError) return undefined

@@ -93,7 +93,7 @@ export interface Queries {
     }
     /** `view` names the view of a list with several pages. */
     answer: PageFreshness & {
-      readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly ttls?: true, readonly view?: string
+      readonly rows: readonly RowWithTtl[], readonly more: boolean, readonly view?: string
       readonly jumps?: readonly Jump[] | undefined
     }
   }

@@ -1,5 +1,6 @@
 import { FEW_MESSAGES } from '../../scheduling/steps.js'
 import { unshared } from '../../base/bytes.js'
+import { tooOldError } from '../../base/old-releases.js'
 import { SharedLimit } from '../../scheduling/shared-limit.js'
 import {
   BusyError, ClosedError, MalformedFrameError, ProtocolVersionError, RaftMeshError, TooLargeError, UnknownOutcomeError, asError
@@ -7,8 +8,8 @@ import {
 import { remoteRequest, responseKey, unsealedRequest, openCommands } from './command-opener.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import {
-  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, failureOf, isRenewal, requestBytes,
-  responseBytes
+  COMMAND_MAJOR, COMMAND_MINOR, LEAST_COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, failureOf, isRenewal,
+  requestBytes, responseBytes, suitsAnyRelease
 } from './commands.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import { withHint } from './hints.js'
@@ -80,6 +81,7 @@ export class CommandStream {
   readonly #helloTimer: Timer
   #seal: CommandSeal | undefined
   #helloReceived = false
+  #isTooOld = false
 
   constructor (stream: FrameSource, private readonly peer: string, private readonly init: CommandStreamInit) {
     this.#turns = init.scheduler && new RequestTurns(init.scheduler, error => { this.#framed.abort(asError(error)) })
@@ -127,7 +129,9 @@ export class CommandStream {
       }
       this.#helloReceived = true
       this.#helloTimer.cancel()
-      if ((frame.hello?.minor ?? 0) > DOCUMENTED_MINOR) this.init.onRaftmesh?.()
+      const minor = frame.hello?.minor ?? 0
+      if (minor > DOCUMENTED_MINOR) this.init.onRaftmesh?.()
+      this.#isTooOld = minor > DOCUMENTED_MINOR && minor < LEAST_COMMAND_MINOR
     }
     this.#serve(frame, undefined)
     for (const box of frame.sealed?.boxes ?? []) this.#onBox(box)
@@ -164,6 +168,10 @@ export class CommandStream {
 
   #take (request: Request, envelope: Envelope | undefined, isBurst: boolean): void {
     if (envelope === undefined && this.#refuseUnsealed(request)) return
+    if (this.#isTooOld && !suitsAnyRelease(request)) {
+      this.#answer(request, { failure: failureOf(tooOldError(this.peer)) }, envelope)
+      return
+    }
     const size = requestBytes(request)
     const { namespace } = request
     const refused = this.#contexts.has(request.id)

@@ -13,6 +13,8 @@ import type { Failure, LeaderLoad, LeaseClaims, Refused, Request, Response, Row,
 
 export const COMMAND_MAJOR = 1
 export const COMMAND_MINOR = 12
+/** The minor version of 0.8.0. An older raftmesh neither serves nor is served: see {@link suitsAnyRelease}. */
+export const LEAST_COMMAND_MINOR = 12
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384
@@ -285,8 +287,17 @@ const claimBytes = ({ claims }: { claims?: LeaseClaims }): number =>
 export const isRenewal = ({ keepAlive, propose }: Partial<Request>): boolean => keepAlive !== undefined && propose === undefined
 
 /** Returns whether a request may pass all earlier ones on a second stream: a renewal, or a probe, which has no namespace and no action. */
-export const mayBypass = (body: Omit<Request, 'id'>): boolean =>
-  isRenewal(body) || (body.namespace === '' && Object.values(body).every(field => typeof field !== 'object'))
+export const mayBypass = (body: Omit<Request, 'id'>): boolean => isRenewal(body) || isProbe(body)
+
+const isProbe = (body: Omit<Request, 'id'>): boolean => body.namespace === '' && Object.values(body).every(field => typeof field !== 'object')
+
+/** The requests by which nodes find each other and their groups. */
+const SEARCHES = [
+  'exchangePeers', 'meet', 'introduce', 'dialBack', 'formation', 'join', 'readGroupFacts', 'readKnownGroup', 'readDeletion'
+] as const satisfies ReadonlyArray<keyof Request>
+
+/** Returns whether a request also works with a peer that is too old. Otherwise a node would overlook its group, and found a second one. */
+export const suitsAnyRelease = (body: Omit<Request, 'id'>): boolean => isProbe(body) || SEARCHES.some(name => body[name] !== undefined)
 
 /** Returns the factor for the limits on what is in flight. Renewals have a reserve, which other requests cannot use up. */
 export const limitFactor = (request: Request): number => isRenewal(request) ? 1.25 : 1

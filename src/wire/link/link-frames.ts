@@ -16,8 +16,8 @@ import type { SnapshotChunk } from '../../storage/types.js'
  */
 export const MAJOR = 1
 export const MINOR = 5
-/** The minor version of 0.7.0. Older peers are refused, because they may not know the command set that a leader requires. */
-export const LEAST_MINOR = 4
+/** The minor version of 0.8.0. Older peers are refused, because they may not know the command set that a leader requires. */
+export const LEAST_MINOR = 5
 
 /**
  * The content of a stream: appends go on `log`, all other Raft messages on `control`, and each snapshot on a `snapshot` stream of its own.

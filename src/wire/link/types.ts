@@ -65,7 +65,7 @@ export interface Network {
   /** Sets the peers to keep a link to, which are the members of all groups. They are dialled with a back-off until they can be reached. */
   setPeers: (peers: ReadonlySet<string>) => void
   isUp: (peer: string) => boolean
-  /** Returns whether the link to a peer is refused, because the peer runs 0.6.0 or earlier. */
+  /** Returns whether the link to a peer is refused, because the peer runs a release that is too old. */
   isTooOld?: (peer: string) => boolean
   /** Returns the time of day since which the link to a peer is down. Undefined if it is up, or if there is none. */
   downSince?: (peer: string) => number | undefined

@@ -44,7 +44,7 @@ describe('the refusal of a member that cannot decode a command', () => {
 
   it('names that member if the command is new', () => {
     expect(explainError(refusal, PendingWrite.of(NEW), refuser)).toEqual(outdatedError('The command "rewrite"', '/raft/test', ['B']))
-    const refused = [0, 1].map(position => ({ position, failure: failureOf(refusal) }))
+    const refused = [new InvalidArgumentError('The key is too long'), refusal].map((error, position) => ({ position, failure: failureOf(error) }))
     const explained = explainRefused({ index: 0, result: encodeBundle([]), refused }, PendingWrite.of(encodeBundle([OLD, NEW])), refuser)
     expect(explained.refused?.map(({ failure }) => failure?.name)).toEqual([InvalidArgumentError.name, MembershipError.name])
   })

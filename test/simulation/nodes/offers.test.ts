@@ -77,11 +77,4 @@ describe('a write that a voter forwards', () => {
       expect(groupOf(leader).status().commit).toBeLessThan(groupOf(writer).status().commit)
     })
   })
-
-  it('waits for the leader while a member has an older command set', async () => {
-    await inMacrotask(() => {
-      const triangle = distant({ older: [{ index: 0 }] })
-      expect(applyOn(triangle, triangle.cutOff, async () => await triangle.cluster.set('k', 'new'))).toBeGreaterThan(ACK_LAG_MS)
-    })
-  })
 })

@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
+import { OPERATIONS } from '../../../src/kv/definitions/operations.js'
 import { encodeKvCommand } from '../../../src/kv/index.js'
 import { CommandSets } from '../../../src/member/membership/command-sets.js'
 import { inMacrotask } from './drain.js'
@@ -41,11 +42,12 @@ afterEach(() => { vi.restoreAllMocks() })
 it('the oracle notices a leader that takes an old member for a new one', async () => {
   const { heard } = CommandSets.prototype
   vi.spyOn(CommandSets.prototype, 'heard').mockImplementation(function (this: CommandSets, member) { heard.call(this, member, COMMAND_SET) })
-  await expect(run()).rejects.toThrow(/requires command set \d+, and its member n1 knows 14/)
+  await expect(run()).rejects.toThrow(/requires command set \d+, and its member n1 knows 15/)
 })
 
-/** Proposes a command of the newest set while one member is old. Returns the error, if there is one. */
+/** Proposes a command that counts as one of the newest set, while one member is old. Returns the error, if there is one. */
 function proposeNew (world: World): unknown {
+  vi.spyOn(OPERATIONS.replace, 'set', 'get').mockReturnValue(COMMAND_SET as never)
   const [first, , last] = world.nodes
   for (const node of world.nodes.slice(0, 3)) node.start()
   const key = Uint8Array.of(1)
@@ -67,5 +69,5 @@ it('a new command is refused while a member is too old for it', async () => {
 
 it('the oracle notices a new command before its set is required', async () => {
   vi.spyOn(CommandSets.prototype, 'current', 'get').mockReturnValue(COMMAND_SET)
-  await expect(inMacrotask(() => proposeNew(new World(1, { plan })))).rejects.toThrow(/"txn" of set 15, and the group has set 14/)
+  await expect(inMacrotask(() => proposeNew(new World(1, { plan })))).rejects.toThrow(/"txn" of set 16, and the group has set 15/)
 })

@@ -1,4 +1,5 @@
-import { COMMAND_SET, commandSetOf, LEAST_COMMAND_SET } from '../../../src/base/command-set.js'
+import { COMMAND_SET, commandSetOf } from '../../../src/base/command-set.js'
+import { LEAST_COMMAND_SET } from '../../../src/base/old-releases.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 
