@@ -69,7 +69,7 @@ async function say (from: RaftNode, incarnation: string, to: Cluster, messages: 
   const stream = await from.libp2p.dialProtocol(target.peerId, TRANSPORT_PROTOCOL)
   const framed = new FramedStream(stream, { onFrame: () => {}, onClose: () => {} })
   const ids = { from: memberId(from.peerId.toString(), incarnation), to: memberOf(to, target) }
-  framed.send([encodeHello('control', 1, 4, new Uint8Array(32))])
+  framed.send([encodeHello('control', 1, 5, new Uint8Array(32))])
   const before = to.stats().strangers
   for (const message of messages) {
     const body = encodeGroupMessages(ids.from, ids.to, [message(ids)])

@@ -80,7 +80,7 @@ describe('encrypted groups on a link', () => {
   it('a message with a known key that cannot be decrypted closes its stream, and is counted', async () => {
     const keys = ring()
     b.links.keyRings.open(clusterId, { namespace: NS, keys })
-    const { framed, frames, closed } = await lane(encodeHello('control', 1, 4, new Uint8Array(32)))
+    const { framed, frames, closed } = await lane(encodeHello('control', 1, 5, new Uint8Array(32)))
     expect((await frames.find(f => f.hello !== undefined)).hello?.salt).toHaveLength(32)
     framed.send([encodeBatches([], [{ clusterId, keyId: keys.current.idBytes, sequence: 0, sealed: new Uint8Array(64) }])])
     await closed

@@ -152,7 +152,7 @@ describe('a group with a key', () => {
     let answered = (): void => {}
     const hello = new Promise<void>(resolve => { answered = resolve })
     const framed = new FramedStream(stream, { onFrame: bytes => { replies.push(decodeLinkFrame(bytes)); answered() } })
-    framed.send([encodeHello('control', 1, 4, new Uint8Array(32))])
+    framed.send([encodeHello('control', 1, 5, new Uint8Array(32))])
     await hello
     const [me, them] = [`${guest.peerId.toString()}.0000000000000001`, `${nodes[0].peerId.toString()}.${clusters[0].members().find(m => m.peer.equals(nodes[0].peerId))?.incarnation}`]
     const body = encodeGroupMessages(me, them, [{ type: 'vote', from: me, to: them, term: term + 1_000, lastIndex: 1e6, lastTerm: term + 999, transfer: true }])

@@ -105,7 +105,7 @@ describe('the protocols of one namespace', () => {
     const replies = new Inbox<LinkFrame>()
     const stream = await stranger.open(String(node.addresses()[0]), protocol)
     const framed = new FramedStream(stream, { onFrame: bytes => { replies.push(decodeLinkFrame(bytes)) } })
-    framed.send([encodeHello(lane, 1, 4, new Uint8Array(32))])
+    framed.send([encodeHello(lane, 1, 5, new Uint8Array(32))])
     await replies.find(frame => frame.hello !== undefined)
     return { framed, replies }
   }
