@@ -54,6 +54,30 @@ it('a mirror has the keys of both groups after a merge', async () => {
   for (const mirror of mirrors) await vi.waitFor(() => { expect([...mirror.keys()]).toEqual(['flags/left', 'flags/right']) }, WAIT)
 })
 
+it('no version of a configuration fits another value after a merge, and the follower of the absorbed log gets an error', async () => {
+  await using nodes = await Nodes.create()
+  const followed: Array<Promise<unknown>> = []
+  const groups = await provisionalPair(nodes, { onSplit: 'winner' }, async ({ cluster }, side) => {
+    await cluster.config('shop').batch([{ type: 'create', key: 'colour', value: side }, { type: 'create', key: side, value: 'old' }])
+    await cluster.config('shop').update(side, 'new', { expectedVersion: 1 })
+    await cluster.eventLog('l').append(side)
+    const follower = cluster.eventLog('l').follow()
+    await follower.next()
+    followed.push(follower.next().then(({ value }) => Buffer.from(value.value).toString(), ({ name }: Error) => name))
+  })
+  await merged(groups)
+  const [stays, gives] = groups[0].cluster.clusterId === groups[0].id ? ['left', 'right'] : ['right', 'left']
+  const config = groups[0].cluster.config('shop')
+  for (const key of ['colour', gives]) await expect(config.update(key, 'x', { expectedVersion: 1 })).rejects.toThrow('read it again')
+  for (const [key, value] of [['colour', stays], [gives, 'new'], [stays, 'new']]) {
+    const { version = 0 } = await config.get(key) ?? {}
+    expect(Buffer.from((await config.getVersion(key, version)).value ?? '').toString()).toBe(value)
+    const written = await config.update(key, 'x', { expectedVersion: version })
+    expect(await config.get(key)).toMatchObject(written)
+  }
+  expect((await Promise.all(followed)).toSorted()).toEqual(['CompactedError', gives])
+})
+
 it.each(KINDS)('the younger of two established groups waits, and its holder loses the lock: %s', async kind => {
   await using nodes = await Nodes.create()
   const options = { ...QUICK, ...ALONE, encryptionKey }

@@ -85,7 +85,10 @@ export interface Client
   apply: (command: Uint8Array, options?: Pick<ReadOptions, 'peer'> & ApplyOptions) => Promise<{ index: number, result: Uint8Array }>
   /** Opens a session, whose writes are done exactly once: see `Cluster.session`. */
   session: (options?: SessionOptions) => Promise<Session>
-  /** Resolves with a log index that includes everything that was committed before the call. Later `stale` reads include it, too. */
+  /**
+   * Resolves with a log index that includes everything that was committed before the call. Later `stale` reads include it too, and so do
+   * the loaded mirrors of this client.
+   */
   barrier: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<number>
   /** Asks a member for the list of members. */
   members: (options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<RemoteMembers>

@@ -84,8 +84,8 @@ export interface Cluster
   /** Opens a session: a handle whose writes are done exactly once, even if a response is lost and the write is sent again. */
   session: (options?: SessionOptions) => Promise<Session>
   /**
-   * Resolves once this member has applied everything that was committed anywhere before the call. `stale` reads then include it. Resolves
-   * with the log index up to which that is.
+   * Resolves once this member has applied everything that was committed anywhere before the call. `stale` reads then include it, and so
+   * do the loaded mirrors of this handle. Resolves with the log index up to which that is.
    *
    * @throws UnavailableError or NoLeaderError if no leader confirms it within the timeout
    */

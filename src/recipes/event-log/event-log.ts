@@ -149,7 +149,7 @@ export class EventLog {
    * Yields all events after `after` (default: all that are kept), then new ones as they come. Survives the loss of members and connections.
    *
    * @throws CompactedError if events are trimmed before the reader gets to them, or if `after` is from another history: it is beyond the
-   * group's revision, or a restore has skipped it
+   * group's revision, a restore has skipped it, or the group has given way in a merge
    */
   follow (options: FollowOptions = {}): AsyncIterableIterator<LogEvent> {
     return new ClosableIterator(left => this.#follow(options, left))
@@ -200,8 +200,14 @@ export class EventLog {
     let { after } = options
     using linked = new LinkedSignal([options.signal, this.#context.signal, left])
     const { signal } = linked
-    for (;;) {
-      const { events, revision, from } = await retryTransient(this.#context, signal, async () => await this.#page(after, PAGE, signal))
+    for (let group: string | undefined; ;) {
+      const { events, revision, from } = await retryTransient(this.#context, signal, async () => {
+        const page = await this.#page(after, PAGE, signal)
+        const now = this.#context.clusterId?.() ?? group
+        if ((group ?? now) !== now) await this.#checkMove(page, signal)
+        group = now
+        return page
+      })
       after = from
       for (const event of events) {
         after = event.index
@@ -240,8 +246,17 @@ export class EventLog {
   /** Refuses a position that was saved in another group. `revision` is the latest one. */
   async #checkPosition (after: number, revision: number, signal: AbortSignal | undefined): Promise<void> {
     const why = after === 0 ? undefined : whyForeign(after, { ...await this.#jumpsUpTo(revision, signal), revision })
-    if (why === undefined) return
-    throw new CompactedError(`Cannot read log ${this.name} after index ${after}, which is from another history: ${why}. ` +
+    if (why !== undefined) throw this.#foreignError(after, why)
+  }
+
+  /** Refuses a follower's position after its handle has moved to another group. Only a recovery keeps the indexes of the events. */
+  async #checkMove ({ from, revision }: EventPage, signal: AbortSignal): Promise<void> {
+    const last = (await this.#jumpsUpTo(revision, signal)).jumps.at(-1)
+    if (from > 0 && (last === undefined || last.to === last.from)) throw this.#foreignError(from, 'its group has given way to another')
+  }
+
+  #foreignError (after: number, why: string): CompactedError {
+    return new CompactedError(`Cannot read log ${this.name} after index ${after}, which is from another history: ${why}. ` +
       'Build your state again, and read without "after"')
   }
 

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { checkKvCommand } from '../../../src/api/kv-limits.js'
 import { byteString } from '../../../src/base/bytes.js'
+import { decodeJumps } from '../../../src/kv/commands/jumps.js'
+import { JUMPS_KEY } from '../../../src/kv/rules/key-floors.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { encodeKvCommand } from '../../../src/kv/index.js'
 import { encodeConfiguration } from '../../../src/raft/configuration.js'
@@ -64,6 +66,13 @@ describe('the version of a key', () => {
     expect([kv.row(bytes('k'))?.version, kv.write('k'), kv.write('k'), kv.write('new')]).toEqual([1, 5_001, 5_002, 5_001])
     expect(kv.run({ type: 'jump-versions', above: 10 }).write('k')).toBeGreaterThan(1e9)
     expect(withSet(14).run(put('k'), { type: 'raise', revision: 5_000, sequences: true }).write('k')).toBe(2)
+  })
+
+  it('notes each restore and merge as a jump, but only from command set 16 on', () => {
+    const commands: KvCommand[] = [put('k'), { type: 'raise', revision: 5_000, sequences: true }, { type: 'jump-versions', above: 9_000 }]
+    const jumpsOf = (kv: Kv): unknown => decodeJumps(kv.run(...commands).view.record('answer', JUMPS_KEY))
+    expect(jumpsOf(new Kv())).toEqual([{ from: 2, to: 5_000, floor: 5_000 }, { from: 5_001, to: 5_001, floor: 9_000 }])
+    expect(jumpsOf(withSet(15))).toEqual([])
   })
 
   it('is all that a rewrite changes, besides the revision', () => {

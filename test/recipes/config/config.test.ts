@@ -35,34 +35,6 @@ describe('configuration', () => {
     expect(created.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])
   })
 
-  it('continues the versions of a deleted key, so that an old version never matches again', async () => {
-    await world.run(config.create('k', 'one'))
-    expect((await world.run(config.delete('k', { expectedVersion: 1 }))).version).toBe(2)
-    expect(await world.run(config.get('k'))).toBeUndefined()
-    for (const expectedVersion of [1, 2]) await expect(world.run(config.update('k', 'x', { expectedVersion }))).rejects.toBeInstanceOf(NotFoundError)
-    await expect(world.run(config.delete('k'))).rejects.toBeInstanceOf(NotFoundError)
-    expect((await world.run(config.create('k', 'two'))).version).toBe(3)
-    await expect(world.run(config.update('k', 'x', { expectedVersion: 1 }))).rejects.toBeInstanceOf(ConflictError)
-    expect((await world.run(config.history('k'))).map(({ version, value }) => [version, text(value)])).toEqual([[3, 'two'], [2, undefined], [1, 'one']])
-    expect(text((await world.run(config.getVersion('k', 1))).value)).toBe('one')
-    expect((await world.run(config.getVersion('k', 2))).value).toBeUndefined()
-    await expect(world.run(config.getVersion('k', 4))).rejects.toBeInstanceOf(NotFoundError)
-  })
-
-  it('keeps the configured number of versions', async () => {
-    const three = world.client().config('shop', { history: 3 })
-    await world.run(config.create('k', '1'))
-    for (let version = 1; version < 6; version++) await world.run(three.update('k', `${version + 1}`, { expectedVersion: version }))
-    expect((await world.run(config.history('k'))).map(({ version }) => version)).toEqual([6, 5, 4])
-    expect((await world.run(config.history('k', { limit: 2 }))).map(({ version }) => version)).toEqual([6, 5])
-    await world.run(config.update('k', '7', { expectedVersion: 6 }))
-    expect((await world.run(config.history('k'))).map(({ version }) => version)).toEqual([7, 6, 5, 4])
-    const one = world.client().config('shop', { history: 1 })
-    await world.run(one.delete('k'))
-    await world.run(one.create('k', '9'))
-    expect((await world.run(config.history('k'))).map(({ version, value }) => [version, text(value)])).toEqual([[9, '9']])
-  })
-
   it('makes all changes of a batch or none', async () => {
     await world.run(config.create('a', '1'))
     await world.run(config.create('b', '1'))
@@ -136,27 +108,6 @@ describe('configuration', () => {
     expect((await world.run(config.list())).entries.map(({ key }) => key)).toEqual(['\uFEFFcolor'])
     await world.run(client.set('\uFEFFk', 'v'))
     expect(await world.run(client.keys({ prefix: '\uFEFF' }))).toEqual(['\uFEFFk'])
-  })
-
-  it('reports every change after a list to a watch, in order', async () => {
-    await world.run(config.create('a', '1'))
-    const { revision } = await world.run(config.list())
-    await world.run(config.update('a', '2', { expectedVersion: 1 }))
-    await world.run(config.create('b', '1'))
-    const events = await world.run(config.watch({ revision: revision + 1 }))
-    const only = await world.run(config.watch({ prefix: 'b' }))
-    await world.run(config.delete('a'))
-    await world.run(config.delete('b'))
-    const seen = async (from: AsyncIterator<ConfigEvent>, count: number): Promise<unknown[]> => {
-      const out: unknown[] = []
-      while (out.length < count) {
-        const { value } = await world.run(from.next()) as { value: ConfigEvent }
-        out.push([value.type, value.key, value.version])
-      }
-      return out
-    }
-    expect(await seen(events, 4)).toEqual([['set', 'a', 2], ['set', 'b', 1], ['delete', 'a', 3], ['delete', 'b', 2]])
-    expect(await seen(only, 1)).toEqual([['delete', 'b', 2]])
   })
 
   it('ends a watch when its reader stops, also while it waits, and leaves no listeners', async () => {

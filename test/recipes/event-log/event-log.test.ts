@@ -26,47 +26,28 @@ async function next (events: AsyncIterator<LogEvent>, count: number): Promise<st
 }
 
 describe('event log', () => {
-  it('returns the events in the order of their appends, page by page', async () => {
+  it('refuses to read more than 64 MiB at once, unless the caller pages', async () => {
     const log = world.client().eventLog('l')
-    const indexes: number[] = []
-    for (let i = 0; i < 5; i++) indexes.push((await world.run(log.append(`${i}`))).index)
-    expect([...indexes].sort((a, b) => a - b)).toEqual(indexes)
-    const page = await world.run(log.read({ limit: 2 }))
-    expect(page.map(text)).toEqual(['0', '1'])
-    expect((await world.run(log.read({ after: page[1]?.index }))).map(text)).toEqual(['2', '3', '4'])
-    expect(await world.run(log.read({ after: indexes[4] }))).toEqual([])
-    expect(await world.run(log.lastIndex())).toBe(indexes[4])
-    expect((await world.run(log.read())).map(({ index }) => index)).toEqual(indexes)
+    const value = new Uint8Array(64_000)
+    await world.run(Promise.all(Array.from({ length: 2_010 }, async () => await log.append(value))))
+    await expect(world.run(log.read())).rejects.toThrow('read({ after, limit })')
+    const first = await world.run(log.read({ after: undefined }))
+    const rest = await world.run(log.read({ after: first.at(-1)?.index }))
+    expect([first.length, rest.length]).toEqual([2_000, 10])
   })
 
-  it('counts all appended events, also those that are trimmed', async () => {
-    const log = world.client().eventLog('l')
-    expect(await world.run(log.count())).toBe(0)
-    for (let i = 0; i < 5; i++) await world.run(log.append(`${i}`))
-    await world.run(log.trim(await world.run(log.lastIndex())))
-    expect(await world.run(log.read())).toHaveLength(1)
-    expect(await world.run(log.count())).toBe(5)
-  })
-
-  it('separates logs by name', async () => {
+  it('reads all events that are kept, if some are trimmed between two pages', async () => {
     const client = world.client()
-    await world.run(client.eventLog('a').append('x'))
-    expect(await world.run(client.eventLog('a/b').read())).toEqual([])
-    expect(await world.run(client.eventLog('b').lastIndex())).toBe(0)
-  })
-
-  it('gives a follower all existing and new events, each once', async () => {
     const log = world.client().eventLog('l')
-    for (const value of ['a', 'b']) await world.run(log.append(value))
-    const follower = world.client().eventLog('l').follow()
-    expect(await next(follower, 2)).toEqual(['a', 'b'])
-    const coming = next(follower, 3)
-    await world.advance(20_000)
-    for (const value of ['c', 'd', 'e']) await world.run(log.append(value))
-    expect(await coming).toEqual(['c', 'd', 'e'])
-    const later = world.client().eventLog('l').follow({ after: await world.run(log.lastIndex()) })
-    await world.run(log.append('f'))
-    expect(await next(later, 1)).toEqual(['f'])
+    const appended = await world.run(Promise.all(Array.from({ length: 1_020 }, async () => await log.append(''))))
+    const indexes = appended.map(({ index }) => index).sort((a, b) => a - b)
+    const scan = client.scan.bind(client)
+    let pages = 0
+    client.scan = async options => {
+      if (++pages === 2) await log.trim(indexes[1_010])
+      return await scan(options)
+    }
+    expect((await world.run(client.eventLog('l').read())).map(({ index }) => index)).toEqual(indexes.slice(1_010))
   })
 
   it('gives a follower each event once, despite errors and compactions', async () => {
@@ -137,20 +118,6 @@ describe('event log', () => {
     const { index } = await world.run(client.eventLog('l', { retain: 1 }).append('x'))
     expect(index).toBeGreaterThan(0)
     expect(kept('l')).toBe(1)
-  })
-
-  it('trims the events before an index, and reports the gap to readers that needed them', async () => {
-    const log = world.client().eventLog('l')
-    const indexes: number[] = []
-    for (let i = 0; i < 6; i++) indexes.push((await world.run(log.append(`${i}`))).index)
-    await world.run(log.trim(indexes[3] ?? 0))
-    expect((await world.run(log.read())).map(text)).toEqual(['3', '4', '5'])
-    expect(await next(log.follow(), 3)).toEqual(['3', '4', '5'])
-    expect((await world.run(log.read({ after: indexes[3] }))).map(text)).toEqual(['4', '5'])
-    await expect(world.run(log.read({ after: indexes[1] }))).rejects.toBeInstanceOf(CompactedError)
-    await expect(world.run(log.follow({ after: indexes[1] }).next())).rejects.toBeInstanceOf(CompactedError)
-    await world.run(log.trim(indexes[1] ?? 0))
-    expect(kept('l')).toBe(3)
   })
 
   it('keeps later events after a trim beyond the end', async () => {

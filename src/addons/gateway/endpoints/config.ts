@@ -13,7 +13,7 @@ import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Config, ConfigEntry } from '../../../recipes/config/config.js'
 
 const tag = 'Versioned configuration'
-const version = z.int().describe('Number of writes of the key. It is also the ETag')
+const version = z.int().describe('Rises with each write of the key, and never repeats. It is also the ETag')
 const entry = z.object({
   key: z.string(),
   version,
