@@ -18,7 +18,7 @@ it('a barrier covers the mirror of a session, and does not wait for one that is 
   await closed.close()
   for (const handle of [cluster, session]) {
     const { revision } = await handle.set('flag', 'on')
-    await handle.barrier()
+    await cluster.barrier()
     expect(own.revision).toBeGreaterThanOrEqual(revision)
     expect(() => small.size).toThrow(TooLargeError)
   }

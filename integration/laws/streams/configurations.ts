@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { often, someOf, step } from '../support/steps.js'
 import { nth, pick, program, shape } from './ledger.js'
-import { checkEqual, checkRefused, kindOf, readerOf, revisionOf, show, Stream, unless } from './reading.js'
+import { checkEqual, checkRefused, freshness, kindOf, peerOf, readerOf, readOptions, revisionOf, show, Stream, unless } from './reading.js'
 import { start } from './watches.js'
 import type { Config, ConfigChange, ConfigVersion, ConfigWritten } from '../../../src/index.js'
 import type { World } from '../support/world.js'
@@ -10,7 +10,6 @@ import type { ConfigWrite, Ledger } from './ledger.js'
 const key = fc.constantFrom<string[]>('a', 'a', 'a/b', 'c')
 const prefix = fc.constantFrom('', 'a', 'a/')
 const metadata = fc.option(fc.constantFrom<Array<Record<string, string>>>({}, { by: 'ann', '': 'é' }), { nil: undefined })
-const freshness = fc.constantFrom({}, { consistency: 'linearizable' as const }, { consistency: 'stale' as const, barrier: true })
 
 const open = ({ setting }: Ledger, world: World, program: number): Config => world.handle(program).config('shop', { history: setting.history })
 const writesOf = ({ data }: Ledger, key: string): ConfigWrite[] => data.configs.filter(write => write.key === key)
@@ -45,8 +44,9 @@ function allowed (ledger: Ledger, { key, shape, metadata, deletes }: typeof chan
   return deletes ? { type: 'delete', key, expectedVersion, metadata } : { type: 'update', key, value: ledger.value(shape), expectedVersion, metadata }
 }
 
-async function make (config: Config, change: ConfigChange, signal: AbortSignal): Promise<ConfigWritten> {
-  const options = { metadata: change.metadata, signal, forward: true }
+async function make (ledger: Ledger, world: World, program: number, change: ConfigChange): Promise<ConfigWritten> {
+  const config = open(ledger, world, program)
+  const options = { metadata: change.metadata, signal: ledger.signal, forward: true, peer: peerOf(world, program === 0) }
   if (change.type === 'create') return await config.create(change.key, change.value, options)
   if (change.type === 'delete') return await config.delete(change.key, { ...options, expectedVersion: change.expectedVersion })
   return await config.update(change.key, change.value, { ...options, expectedVersion: change.expectedVersion })
@@ -59,14 +59,14 @@ export const CONFIG_STEPS = [
   ...often(4, step('change a configuration', fc.record({ program, change, times }), async (ledger: Ledger, world, drawn) => {
     for (let i = 0; i < drawn.times; i++) {
       const next = allowed(ledger, drawn.change)
-      note(ledger, world, next, await make(open(ledger, world, drawn.program), next, ledger.signal))
+      note(ledger, world, next, await make(ledger, world, drawn.program, next))
     }
   })),
   step('batch', fc.record({ program, changes: fc.uniqueArray(change, { minLength: 1, selector: ({ key }) => key }), newKeys }),
     async (ledger: Ledger, world, { program, changes, newKeys }) => {
       const added = Array.from({ length: newKeys }, (_, i) => ({ ...changes[0], key: `d${String(i).padStart(4, '0')}` }))
       const all = [...changes.toSorted((a, b) => a.key < b.key ? -1 : 1), ...added].map(each => allowed(ledger, each))
-      const results = await open(ledger, world, program).batch(all, { signal: ledger.signal, forward: true })
+      const results = await open(ledger, world, program).batch(all, { signal: ledger.signal, forward: true, peer: peerOf(world, program === 0) })
       for (const [i, each] of all.entries()) note(ledger, world, each, results[i])
     }),
   step('change an old version', fc.record({ program, nth, shape }), async (ledger: Ledger, world, { program, nth, shape }) => {
@@ -75,13 +75,13 @@ export const CONFIG_STEPS = [
     const last = current(ledger, old.key)
     const next = { type: 'update', key: old.key, value: ledger.value(shape), expectedVersion: old.version } as const
     const refusal = last === undefined ? world.raftmesh.NotFoundError : world.raftmesh.ConflictError
-    const done = await unless(refusal, make(open(ledger, world, program), next, ledger.signal))
+    const done = await unless(refusal, make(ledger, world, program, next))
     world.check('whole', (done !== undefined) === (last?.id === old.id), () => `An update of ${show(old)} met ${show(last)}: ${show(done)}`)
     if (done !== undefined) note(ledger, world, next, done)
   }),
   ...often(2, step('read a configuration', fc.record({ program, key, nth, freshness, page: someOf({ prefix, limit: fc.constantFrom(1, 2, 500) }) }),
     async (ledger: Ledger, world, { program, key, nth, freshness, page: { prefix, limit } }) => {
-      const [config, options] = [world.handle(program).config('shop'), { ...freshness, signal: ledger.signal }]
+      const [config, options] = [world.handle(program).config('shop'), await readOptions(ledger, world, freshness)]
       const kept = writesOf(ledger, key).toReversed().slice(0, ledger.setting.history)
       checkEqual(world, 'same value', `get of ${key}`, plain(await config.get(key, options)), written(current(ledger, key)))
       const history = await config.history(key, { limit, ...options })

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { often, someOf, step } from '../support/steps.js'
 import { amount, hex, nth, pick, program } from './ledger.js'
-import { checkEqual, checkRefused, kindOf, readerOf, show, Stream, unless } from './reading.js'
+import { checkEqual, checkRefused, freshness, kindOf, peerOf, readerOf, readOptions, show, Stream, unless } from './reading.js'
 import { Audience, messages, send } from './topics.js'
 import type { EventLog, LogEvent, LogMessage } from '../../../src/index.js'
 import type { World } from '../support/world.js'
@@ -61,10 +61,11 @@ export const LOG_STEPS = [
   ...often(4, step('append', fc.record({ program, name, amount, together: fc.boolean() }), async (ledger: Ledger, world, drawn) => {
     const { name, amount: { count, shape } } = drawn
     const log = world.handle(drawn.program).eventLog(name, name === 'log' ? undefined : { retain: ledger.setting.retain })
+    const options = { signal: ledger.signal, forward: true, peer: peerOf(world, drawn.program === 0) }
     const calls: Array<Promise<Write>> = []
     for (let i = 0; i < count; i++) {
       const value = ledger.value(shape)
-      calls.push(log.append(value, { signal: ledger.signal, forward: true }).then(({ index }) => ledger.write(name, value, index)))
+      calls.push(log.append(value, options).then(({ index }) => ledger.write(name, value, index)))
       if (!drawn.together && count < 100) await calls[i]
     }
     for (const event of await Promise.all(calls)) {
@@ -73,13 +74,13 @@ export const LOG_STEPS = [
       ledger.saved.events.push(event)
     }
   })),
-  ...often(2, step('read a log', fc.record({ program, name, page: someOf({ limit }) }), async (ledger: Ledger, world, drawn) => {
+  ...often(2, step('read a log', fc.record({ program, name, freshness, page: someOf({ limit }) }), async (ledger: Ledger, world, drawn) => {
     const [{ name, page }, { signal }] = [drawn, ledger]
     const [log, all] = [world.handle(drawn.program).eventLog(name), eventsOf(ledger, name)]
     checkKept(ledger, world, `read() of ${name}`, name, await log.read({ signal }))
     checkKept(ledger, world, `the pages of ${name}`, name, await readPages(log, all.length > 20 * (page.limit ?? 0) ? undefined : page.limit))
-    checkEqual(world, 'whole', 'count and lastIndex', [await log.count({ signal }), await log.lastIndex({ signal })],
-      [all.length, all.at(-1)?.revision ?? 0])
+    checkEqual(world, 'whole', 'count', await log.count(await readOptions(ledger, world, drawn.freshness)), all.length)
+    checkEqual(world, 'whole', 'lastIndex', await log.lastIndex({ signal }), all.at(-1)?.revision ?? 0)
   })),
   ...often(3, step('read on', fc.record({ program, name, start, page: someOf({ limit }) }), async (ledger: Ledger, world, drawn) => {
     const { name, page: { limit } } = drawn
@@ -108,7 +109,8 @@ export const LOG_STEPS = [
     const { after, kind } = await positionOf(ledger, world, name, start)
     if (kind === 'ambiguous') return
     const listening = await world.handle(program).eventLog(name).listen({ after, signal: ledger.signal })
-    const [stream, what] = [new Stream<LogMessage>(world, listening), `listen({ after: ${after} }) of ${name}`]
+    const stream = new Stream<LogMessage>(world, { next: async () => await listening.next(), return: async () => await listening.return() })
+    const what = `listen({ after: ${after} }) of ${name}`
     if (kind === 'foreign') return await checkRefused(world, what, stream)
     const audience = new Audience(ledger, world, name, listening)
     const next = async (): ReturnType<Stream<LogEvent>['next']> => {

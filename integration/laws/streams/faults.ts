@@ -25,13 +25,13 @@ export const FAULTS = [
   ...often(2, step('back up', fc.constant(undefined), async ({ backups, data }: Ledger, world) => {
     backups.push({ bytes: await world.backup(), data: structuredClone(data) })
   })),
-  step('restore', fc.record({ nth, downMs }), async (ledger: Ledger, world, drawn) => {
+  ...often(3, step('restore', fc.record({ nth, downMs }), async (ledger: Ledger, world, drawn) => {
     const { bytes, data } = pick(ledger.backups, drawn.nth) as Ledger['backups'][number]
     await ledger.closeReaders()
     await world.restore(bytes, drawn.downMs)
     ledger.data = structuredClone(data)
     ledger.data.compacted = await revisionOf(world)
-  }, ({ backups }) => backups.length > 0),
+  }, ({ backups }) => backups.length > 0)),
   step('found anew', downMs, async (ledger: Ledger, world, ms) => {
     await ledger.closeReaders()
     await world.foundAnew(ms)

@@ -1,4 +1,6 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
+import * as fc from 'fast-check'
+import type { ReadOptions } from '../../../src/index.js'
 import type { Law } from '../support/laws.js'
 import type { World } from '../support/world.js'
 import type { Ledger, Reader, Write } from './ledger.js'
@@ -20,6 +22,24 @@ export async function unless<T> (refusal: abstract new (...args: never[]) => Err
     if (error instanceof refusal) return undefined
     throw error
   }
+}
+
+/** Returns the option `peer`, which only a client has. */
+export const peerOf = (world: World, isNamed: boolean): ReadOptions['peer'] => isNamed && world.way === 'client' ? world.members[0].leader() : undefined
+
+export const freshness = fc.record({
+  isNamed: fc.boolean(),
+  options: fc.constantFrom<ReadOptions[]>(
+    {}, { consistency: 'linearizable' }, { consistency: 'stale', barrier: true }, { consistency: 'bounded', maxAge: 50 })
+})
+
+/** Returns options with which a read must show all acknowledged writes. */
+export async function readOptions (
+  { signal }: Ledger, world: World, { isNamed, options }: { isNamed: boolean, options: ReadOptions }
+): Promise<ReadOptions> {
+  if (options.consistency === 'bounded') await world.sleep(51)
+  const { consistency, barrier, maxAge } = options
+  return { consistency, barrier, maxAge, signal, peer: peerOf(world, isNamed) }
 }
 
 /** Reads a stream with a limited patience. */

@@ -65,7 +65,12 @@ const stepOf = (retain: number): number => Math.max(1, Math.floor((retain === In
  */
 export class EventLog {
   static { printAs(this, 'EventLog', ['name']) }
-  static { traceCalls(this.prototype, { except: ['append', 'emit', 'page', 'read'] }) }
+  static { traceCalls(this.prototype, { except: ['append', 'emit', 'read'] }) }
+
+  /** @internal Like `read`, for the events that fit into one response. */
+  static async pageOf (log: EventLog, { after, limit = PAGE, signal }: EventReadOptions): Promise<Pick<EventPage, 'events' | 'more'>> {
+    return await log.#page(after, limit, signal)
+  }
 
   readonly name: string
   readonly #context: RecipeContext
@@ -127,11 +132,6 @@ export class EventLog {
     if ('after' in options || limit !== Infinity) return events
     throw new TooLargeError(`Log ${this.name} has more than ${READ_BYTES >> 20} MiB of events: ` +
       'use follow(), or read({ after, limit }) with the last index of each page')
-  }
-
-  /** @internal Like `read`, for the events that fit into one response. */
-  async page ({ after, limit = PAGE, signal }: EventReadOptions): Promise<Pick<EventPage, 'events' | 'more'>> {
-    return await this.#page(after, limit, signal)
   }
 
   /** Returns the index of the newest event. 0 if there never was one. */

@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, InvalidArgumentError, NotFoundError, UnknownOutcomeError } from '../../../src/errors.js'
 import { World } from '../support/world.js'
-import type { Config, ConfigEvent } from '../../../src/recipes/config/config.js'
+import type { Config } from '../../../src/recipes/config/config.js'
 
 let world: World
 let config: Config

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ClosedError, CompactedError, InvalidArgumentError, NotAuthorizedError } from '../../../src/errors.js'
+import { ClosedError, InvalidArgumentError, NotAuthorizedError } from '../../../src/errors.js'
 import { eventLogKeys } from '../../../src/recipes/event-log/event-log-rows.js'
 import { prefixEnd } from '../../../src/base/bytes.js'
 import { World } from '../support/world.js'
@@ -28,12 +28,12 @@ async function next (events: AsyncIterator<LogEvent>, count: number): Promise<st
 describe('event log', () => {
   it('refuses to read more than 64 MiB at once, unless the caller pages', async () => {
     const log = world.client().eventLog('l')
-    const value = new Uint8Array(64_000)
-    await world.run(Promise.all(Array.from({ length: 2_010 }, async () => await log.append(value))))
+    const value = new Uint8Array(67_000)
+    await world.run(Promise.all(Array.from({ length: 1_001 }, async () => await log.append(value))))
     await expect(world.run(log.read())).rejects.toThrow('read({ after, limit })')
     const first = await world.run(log.read({ after: undefined }))
     const rest = await world.run(log.read({ after: first.at(-1)?.index }))
-    expect([first.length, rest.length]).toEqual([2_000, 10])
+    expect([first.length, rest.length]).toEqual([1_000, 1])
   })
 
   it('reads all events that are kept, if some are trimmed between two pages', async () => {

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { whenAborted } from '../../../base/async/signals.js'
 import { CompactedError } from '../../../errors.js'
+import { EventLog } from '../../../recipes/event-log/event-log.js'
 import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, queryFlag, queryNumber, toBytesFields } from '../schemas.js'
@@ -100,7 +101,7 @@ export const eventEndpoints: readonly Endpoint[] = [
         }
       }
       const { after, limit } = query
-      const found = await events.page({ after, limit, signal })
+      const found = await EventLog.pageOf(events, { after, limit, signal })
       const page = { events: found.events.map(({ index, value }) => ({ index, ...toBytesFields('event', value) })) }
       return found.more ? { ...page, more: true } : page
     }
