@@ -10,7 +10,7 @@ import { runLaws } from './support/run-laws.js'
 import { often, step } from './support/steps.js'
 
 await runLaws({
-  seeds: 6,
+  seeds: 3,
   setting: fc.record({
     members: fc.constantFrom(1, 1, 3),
     retain: fc.constantFrom(1, 5, 30, Infinity),

@@ -83,7 +83,7 @@ export interface ConfigWatchOptions extends AbortOptions {
   revision?: number | undefined
 }
 
-const WRITE = ['signal', 'forward']
+const WRITE = ['signal', 'forward', 'peer']
 const HISTORY = { name: 'history', fallback: 100, max: 10_000 }
 
 /** The current value and version of a key. Version 0 means that it was never written. */
@@ -244,14 +244,14 @@ export class Config {
   }
 
   async #write (changes: readonly Change[], options: WriteOptions): Promise<ConfigWritten[]> {
-    const { signal } = options
+    const reading = { signal: options.signal, peer: options.peer }
     for (let hasRoom = true; ;) {
       const [retention, latest, ...rows] = await Promise.all([
-        this.#storedRetention({ signal }), this.#context.jumpsUpTo(Infinity, this.#keys.retention, { signal }),
-        ...changes.map(async ({ key }) => (await this.#context.kv.read(this.#keys.head(key), { signal })).row)
+        this.#storedRetention(reading), this.#context.jumpsUpTo(Infinity, this.#keys.retention, reading),
+        ...changes.map(async ({ key }) => (await this.#context.kv.read(this.#keys.head(key), reading)).row)
       ])
       const isLatest = rows.every(row => row === undefined || row.modRevision <= latest.revision)
-      const jumps = isLatest ? latest.jumps : await this.#jumpsFor(rows, { signal })
+      const jumps = isLatest ? latest.jumps : await this.#jumpsFor(rows, reading)
       for (const [i, row] of rows.entries()) changes[i].check(row === undefined ? NO_HEAD : toVersion(row.version, row, jumps))
       const counts = rows.map(row => (row?.version ?? 0) + 1)
       const kept = this.#retention.kept(retention)

@@ -87,7 +87,7 @@ export class EventLog {
 
   /** Appends an event. Resolves when it is committed. `index` is its revision. */
   async append (event: Value, options?: WriteOptions): Promise<{ index: number }> {
-    checkOptions(options, ['signal', 'forward'], 'the options of append')
+    checkOptions(options, ['signal', 'forward', 'peer'], 'the options of append')
     const { events, count, retention } = this.#keys
     const { revision: index, results } = await this.#context.kv.txn({
       then: [
