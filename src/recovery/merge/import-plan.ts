@@ -35,7 +35,7 @@ export interface ImportPart {
   readonly areTwins: AreTwins
   /** Keys of this group that were written only once, until the import gave them a new version. */
   readonly seeds?: ReadonlySet<string>
-  /** The ms that are left for the rows that have a ttl. */
+  /** The ms that are left for the rows that have a ttl. A row with 0 has expired, and is left out. */
   readonly ttls?: ReadonlyMap<KvRow, number>
   /** The priorities and delays of the rows that are items of queues. */
   readonly timings?: ReadonlyMap<KvRow, ItemTiming>
@@ -70,7 +70,7 @@ export function progressKey (source: string): Uint8Array { return ownPrefix('mer
 
 /** Returns whether the import of a row would drop a program's value, or rename its key. Keys with a lease end in any case. */
 export async function isConflict (row: KvRow, ttl: number | undefined, own: ReadOwn, areTwins: AreTwins): Promise<boolean> {
-  const here = row.lease === 0 && isProgramKey(row.key) ? await own(row.key) : undefined
+  const here = row.lease === 0 && ttl !== 0 && isProgramKey(row.key) ? await own(row.key) : undefined
   return here !== undefined && (areTwins(here, row) || !await standsFor(here, row, ttl, own))
 }
 
@@ -132,6 +132,7 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
   then.push(...await liftedRetentions(part, own, compare))
   for (const row of rows) {
     const ttl = part.ttls?.get(row)
+    if (ttl === 0) continue
     const kind = kindOf(row, part)
     if (kind.type === 'push') pushes.push(kind.push)
     else if (kind.type === 'operation') then.push(await withFreePendingId(kind.op, own, compare))

@@ -13,7 +13,8 @@ export async function readOtherClock (read: ReadRows): Promise<number | undefine
 }
 
 /**
- * Returns the ms that are left at `now` for those rows of a page that have a ttl. The due times themselves mean nothing in this group.
+ * Returns the ms that are left at `now` for those rows of a page that have a ttl, and 0 for one that has expired. The due times
+ * themselves mean nothing in this group.
  *
  * @param after - the key before the page
  */
@@ -29,7 +30,7 @@ export async function readRemainingTtls (
       if (Buffer.compare(key, last) > 0) return ttls
       const row = byKey.get(byteString(key.subarray(EXPIRY_ROWS.length)))
       const { due, modRevision } = decodeExpiry(value)
-      if (row?.modRevision === modRevision) ttls.set(row, ttlAt(due, now))
+      if (row?.modRevision === modRevision) ttls.set(row, due <= now ? 0 : ttlAt(due, now))
       from = key
     }
     more = page.more && page.rows.length > 0

@@ -342,6 +342,7 @@ function copyBytes (request: Request): void {
     if (span === undefined) continue
     span.from = span.from.slice()
     span.to = span.to?.slice()
+    if ('expiredFrom' in span) span.expiredFrom = span.expiredFrom?.slice()
   }
   if (publish !== undefined) publish.data = publish.data.slice()
   if (request.propose !== undefined) request.propose.command = unshared(request.propose.command)

@@ -172,7 +172,7 @@ export function requestBytes (r: Request): number {
   if (r.propose !== undefined) return size + r.propose.command.byteLength + claimBytes(r.propose) + idBytes(r.propose.once)
   if (r.get !== undefined) return size + r.get.key.byteLength
   if (r.getMany !== undefined) return r.getMany.keys.reduce((sum, key) => sum + key.byteLength + ELEMENT_BYTES, size)
-  if (r.changes !== undefined) return size + r.changes.from.byteLength + (r.changes.to?.byteLength ?? 0)
+  if (r.changes !== undefined) return size + changesBytes(r.changes)
   if (r.machineQuery !== undefined) return size + r.machineQuery.data.byteLength
   if (r.scan !== undefined) size += r.scan.from.byteLength + (r.scan.to?.byteLength ?? 0) + (r.scan.view?.length ?? 0)
   if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length + claimBytes(r.keepAlive)
@@ -184,7 +184,7 @@ export function requestBytes (r: Request): number {
   if (r.updateWaits !== undefined) {
     size += textBytes(r.updateWaits.set) + 10 * r.updateWaits.cancel.length
     for (const { changes, listen, waitForItems } of r.updateWaits.add) {
-      size += (changes?.from.byteLength ?? 0) + (changes?.to?.byteLength ?? 0) + textBytes(listen?.topic ?? '', waitForItems?.queue ?? '')
+      size += (changes === undefined ? 0 : changesBytes(changes)) + textBytes(listen?.topic ?? '', waitForItems?.queue ?? '')
     }
   }
   if (r.listen !== undefined) size += textBytes(r.listen.topic)
@@ -301,3 +301,7 @@ export const suitsAnyRelease = (body: Omit<Request, 'id'>): boolean => isProbe(b
 
 /** Returns the factor for the limits on what is in flight. Renewals have a reserve, which other requests cannot use up. */
 export const limitFactor = (request: Request): number => isRenewal(request) ? 1.25 : 1
+
+function changesBytes ({ from, to, expiredFrom }: NonNullable<Request['changes']>): number {
+  return from.byteLength + (to?.byteLength ?? 0) + (expiredFrom?.byteLength ?? 0)
+}

@@ -196,6 +196,15 @@ describe('the import of keys with a ttl', () => {
     }
     expect([await left(650), await left(655)]).toEqual([KEYS, ['c']])
   })
+
+  it('leaves out those that have expired, although no tick has deleted them', async () => {
+    const { winner, loser } = await expiring()
+    await loser.run(at(91_001, encodeKvCommand({ type: 'shared-tick', entries: [] })))
+    await winner.run(kvPut('a', 'other'))
+    expect(await findConflict(winner.ports(loser))).toBeUndefined()
+    await importState(winner.ports(loser), 'keep-both')
+    expect(KEYS.map(key => winner.machine.rowNow(bytes(key))?.value.length)).toEqual([5, undefined, 1, ...new Array(4).fill(undefined)])
+  })
 })
 
 describe('the import of another group', () => {
