@@ -40,11 +40,10 @@ const faultSteps = [
   ...often(2, step('cut a program off', fc.record({ program, ms: fc.constantFrom(500, 4_000, 12_000), place: fc.constantFrom(...PLACES) }),
     async (ledger: Ledger, world, { program, ms, place }) => {
       await ledger.fault(async () => {
-        {
-          using _ = world.cutOff(program)
-          for (const each of [program, program + 1]) queueUp(ledger, world.handle(each), place, { ttl: 3_000 })
-          await world.sleep(ms)
-        }
+        const cut = world.cutOff(program)
+        for (const each of [program, program + 1]) queueUp(ledger, world.handle(each), place, { ttl: 3_000 })
+        await world.sleep(ms)
+        cut[Symbol.dispose]()
         await reachAll(world)
       })
     })),

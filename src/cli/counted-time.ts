@@ -2,7 +2,7 @@ import { durationText } from '../base/duration-text.js'
 
 /** The flag of the commands that restore or recover. */
 export const noCountTime = {
-  'no-count-time': { type: 'boolean', help: 'let ttls and delays go on where they were, and do not count the time since the state was taken' }
+  'no-count-time': { type: 'boolean', help: 'do not count the time since the state was taken for ttls and delays' }
 } as const
 
 /** Returns the sentence that says how much time a restore or a recovery counts. */
