@@ -19,6 +19,8 @@ export async function spawnInside ({ libp2p, ...options }: CreateNodeOptions): P
 
   const [outer, inner] = duplexPair()
   const side = new MemberSide(new Pipe<Message>(inner as Socket, true))
+  // The child passes the warnings of its process to the parent, which emits them again. In one process, that would never end.
+  process.off('warning', process.listeners('warning').at(-1) as () => void)
   const start = side.start.bind(side)
   side.start = async (given, hasLogger) => await start({ ...given, libp2p }, hasLogger)
   const child = Object.assign(new EventEmitter(), {
