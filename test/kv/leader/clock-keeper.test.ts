@@ -2,11 +2,14 @@ import { describe, expect, it } from 'vitest'
 import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { silentLog } from '../../../src/base/log.js'
-import { NotLeaderError } from '../../../src/errors.js'
-import { encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
+import { Deadlines } from '../../../src/base/async/signals.js'
+import { NotLeaderError, UnavailableError } from '../../../src/errors.js'
+import { decodeKvCommand, encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
 import { decodeCounters, queueKeys } from '../../../src/kv/rules/queue-rows.js'
 import { ClockKeeper } from '../../../src/kv/leader/clock-keeper.js'
 import { SHARED_ENTRIES } from '../../../src/kv/leader/due-shares.js'
+import { ChangeFeed } from '../../../src/kv/local/change-feed.js'
+import { whenExpiriesStored } from '../../../src/kv/local/expiry-wait.js'
 import { makeConfiguration } from '../../../src/raft/configuration.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
@@ -15,6 +18,7 @@ import { bytes } from '../../storage/support.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { PendingWrite } from '../../../src/requests/protocol/pending-write.js'
 import type { ClockOrigin } from '../../../src/kv/leader/downtime.js'
+import type { ReadKeys } from '../../../src/kv/local/expiry-wait.js'
 import type { KvCommand } from '../../../src/kv/index.js'
 
 const YEAR = 365 * 86_400_000
@@ -576,5 +580,44 @@ describe('a backlog of due entries', () => {
     }, () => group.ready === 3_000)
     await pushing
     expect(found.find(([, other]) => other === 1)?.[0]).toBeLessThanOrEqual(3 * SHARED_ENTRIES)
+  })
+})
+
+describe('exact expiry', () => {
+  const propose = (group: Group, command: KvCommand): string =>
+    decodeKvCommand(group.member('a').stamp(PendingWrite.of(encodeKvCommand(command)))).type
+  const DELETE: KvCommand = { type: 'delete', key: bytes('k') }
+
+  it('stamps no plain write while no key can have expired', async () => {
+    const group = await Group.open()
+    expect(propose(group, DELETE)).toBe('delete')
+    await group.set('k', HOUR)
+    expect(propose(group, DELETE)).toBe('delete')
+  })
+
+  it('stamps a plain write while an entry with a ttl is not applied', async () => {
+    const group = await Group.open()
+    expect([propose(group, putFor('k', 1)), propose(group, DELETE)]).toEqual(['stamped', 'stamped'])
+  })
+
+  it('lets only a current read of a due key wait for the stored time, and fails it if there is no tick', async () => {
+    const group = await Group.open()
+    const { state, clock } = group
+    await group.set('k', 100)
+    await group.elect(undefined)
+    await clock.advance(200)
+    const open = { state, feed: new ChangeFeed(state), time: group.member('b') }
+    const read = async (keys: ReadKeys, consistency: 'linearizable' | 'stale' = 'linearizable'): Promise<unknown> => await whenExpiriesStored(open, {
+      namespace: '/raft/t', keys, wanted: { consistency, maxAge: 0 }, deadlines: new Deadlines(clock), timeLeft: () => 1_000, checkOpen: () => {}
+    }).then(() => group.has('k'), (error: unknown) => error)
+    expect(await Promise.all([read([bytes('other')]), read({ from: bytes('l') }), read([bytes('k')], 'stale')])).toEqual([true, true, true])
+    const failing = Promise.all([read([bytes('k')]), read({ from: bytes('a') })])
+    await clock.advance(0)
+    await clock.advance(1_100)
+    expect(await failing).toEqual([expect.any(UnavailableError), expect.any(UnavailableError)])
+    const waiting = read([bytes('k')])
+    await group.elect('b')
+    await clock.advance(20)
+    expect(await waiting).toBe(false)
   })
 })
