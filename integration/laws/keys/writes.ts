@@ -81,6 +81,8 @@ export const write = fc.oneof(
 )
 type DrawnWrite = typeof write extends fc.Arbitrary<infer T> ? T : never
 
+const without = (op: TxnOperation, ...names: string[]): object => Object.fromEntries(Object.entries(op).filter(([name]) => !names.includes(name)))
+
 export function callOf (ledger: Ledger, kv: KeyValue, drawn: DrawnWrite, options: WriteOptions = {}): WriteCall {
   const fill = <T extends TxnOperation>(list: T[]): T[] => list.map(op => filled(ledger, op))
   if ('batch' in drawn) {
@@ -96,12 +98,10 @@ export function callOf (ledger: Ledger, kv: KeyValue, drawn: DrawnWrite, options
   const key = drawn.op.type === 'deleteRange' ? '' : drawn.op.key
   const condition = wanted === 'any' ? {} : { version: wanted === 'none' ? 0 : ledger.versions.get(key) ?? 0 }
   const call: WriteCall['call'] = async () => {
-    const { type: _type, key: _key, ...rest } = op as typeof op & { key?: string }
     if (op.type === 'set') return await kv.set(key, op.value, { lease: op.lease, ttl: op.ttl, ...condition, ...options })
     if (op.type === 'delete') return await kv.delete(key, { ...condition, ...options })
-    if (op.type === 'deleteRange') return await kv.deleteRange({ ...op.key !== undefined && { key: op.key }, ...rest, ...options })
-    const { by, ...limits } = rest as { by: number }
-    return await kv.increment(key, by, { ...limits, ...options })
+    if (op.type === 'deleteRange') return await kv.deleteRange({ ...without(op, 'type'), ...options })
+    return await kv.increment(key, (op as { by: number }).by, { ...without(op, 'type', 'key', 'by'), ...options })
   }
   return { txn: { compare: wanted === 'any' ? [] : [{ key, ...condition }], then: [op] }, call, isConditional: true }
 }

@@ -108,7 +108,10 @@ export interface Queries {
     }
     answer:
       | { readonly compacted: number }
-      | { readonly compacted?: undefined, readonly changes: readonly KvChange[], readonly next: WatchPosition, readonly expired?: ExpiredRows }
+      | {
+        readonly compacted?: undefined, readonly changes: readonly KvChange[], readonly next: WatchPosition
+        readonly expired?: ExpiredRows
+      }
   }
   /**
    * The result has the same order as the request. With `bare`, the ids up to the absorbed revision count as ended. So does a lease that has

@@ -135,7 +135,7 @@ const changes: QueryCodec<'changes'> = {
     if (nextExpired === undefined) return answer
     const { rows, more } = requireField(response.rowList, 'expired rows', peer)
     // A page that claims more rows but does not move on would loop forever.
-    if (more && !isBefore(query.expiredFrom ?? nextExpired, nextExpired)) throw wrong(peer, 'expired rows that do not continue the last page')
+    if (more && !isBefore(query.expiredFrom ?? nextExpired, nextExpired)) throw wrong(peer, 'the same expired rows again')
     return { ...answer, expired: { rows: rows.map(readRow), more, next: copyOf(nextExpired) } }
   }
 }
