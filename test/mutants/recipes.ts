@@ -155,8 +155,8 @@ export const recipes = [
     {
       name: 'holder-counts-from-response',
       bug: 'A holder counts the ttl from the response to a renewal, and not from its request',
-      find: 'kept.lease.onRenewed(sentAt)',
-      replace: 'kept.lease.onRenewed(this.init.clock.now())',
+      find: 'kept.lease.onRenewed(sentAt,',
+      replace: 'kept.lease.onRenewed(this.init.clock.now(),',
       caughtBy: 'leases',
       seeds: 60
     },

@@ -64,7 +64,7 @@ export const leaseSteps = [
       const [handle, renewedAt, all] = [world.handle(program), ledger.now, { ...options, signal: AbortSignal.timeout(60_000) }]
       const own = how === 'grant' ? undefined : await (how === 'lease' ? handle.lease(all) : handle.session(all))
       const { id } = own ?? await handle.leases.grant(all)
-      await handle.set(OWN + id, 'x', { lease: id })
+      await (own !== undefined && 'json' in own ? own.json() : handle.json()).set(OWN + id, 'x', { lease: id })
       ledger.leased.push({ id, key: OWN + id, ttl: options.ttl ?? DEFAULT_TTL, own, renewedAt })
     })),
 
