@@ -124,7 +124,7 @@ describe('ids', () => {
     expect([failing.data, (await queue.getJob('home'))?.data]).toEqual(['fourth', 'fifth'])
   })
 
-  onOurs('drops an id while its item waits or runs, and after it is done or purged', async ({ queue, take }) => {
+  onOurs('drops an id while its item waits or runs, and after it is done, but not after a purge', async ({ queue, take }) => {
     const { sequence } = await queue.push('first', { id: 'home' })
     expect(await queue.push('again', { id: 'home' })).toEqual({ sequence, fresh: false })
     const item = await take()
@@ -133,8 +133,8 @@ describe('ids', () => {
     expect(await queue.push('again', { id: 'home' })).toEqual({ sequence, fresh: false })
     await queue.push('first', { id: 'about' })
     await queue.purge()
-    expect(await queue.push('again', { id: 'about' })).toMatchObject({ fresh: false })
-    expect(await queue.counts()).toMatchObject({ ready: 0, taken: 0 })
+    expect(await queue.push('again', { id: 'about' })).toMatchObject({ fresh: true })
+    expect(await queue.counts()).toMatchObject({ ready: 1, taken: 0 })
   })
 
   onOurs('frees an id with remove, which takes only an item that waits, and with delete', async ({ queue, work }) => {

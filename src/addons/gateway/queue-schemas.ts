@@ -6,7 +6,8 @@ import type { NewItem } from '../../recipes/queue/queue.js'
 /** Schemas for new items of a queue, which the endpoints of queues and of transactions share. */
 
 const id = z.string().optional().describe('Adding the same id again adds nothing')
-const pendingId = z.string().optional().describe('Adding the same pending id again adds nothing until the item is taken, but can make it more urgent')
+const pendingId = z.string().optional()
+  .describe('Adding the same pending id again adds nothing until the item is taken, but can make it more urgent')
 const key = z.string().optional().describe('Items with the same key are handled one at a time, in the order in which they were added')
 const at = timeSchema.transform(parseTime).optional().describe('The item is not taken before this time')
 const PRIORITY = 'From 0, the default, to 255. Items with a higher priority are taken first'

@@ -243,7 +243,7 @@ export class Queue extends QueueState {
     if (this.ids.areLasting && this.forgetOldIds(MAX_FORGOTTEN_IDS + count)) this.save()
   }
 
-  /** Returns items to the queue. Only those that no handler has seen give their share of the rate back, but before set 16 all untried did. */
+  /** Releases items. Only those that no handler has seen give back their share of the rate. Before set 16, all untried did. */
   release ({ lease, items, untried = false, delay }: CommandOf<'queue-release'>): KvResult {
     const isUnseen = untried && (delay === UNSEEN.delay || !hasSet(this.context, NEEDED_SETS.unseenRefunds))
     return this.settle(lease, items, isUnseen ? 'not seen' : untried ? 'not tried' : 'not done', { delay })

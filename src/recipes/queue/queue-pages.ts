@@ -103,7 +103,9 @@ export async function readInTakeOrder (context: RecipeContext, queue: string, ke
 }
 
 /** Yields the ready items behind `after`, which has the priority `from`. Only items with a priority above 0 are all in an index. */
-async function * byPriority (context: RecipeContext, keys: QueueKeys, from: number, options: PeekOptions): Pages<Row & { priority: number }> {
+async function * byPriority (
+  context: RecipeContext, keys: QueueKeys, from: number, options: PeekOptions
+): Pages<Row & { priority: number }> {
   const [{ kv }, { after, limit, signal }] = [context, options]
   const priorities = decodeExtras(await kv.get(keys.extras, { signal })).levels.map(level => level.priority).filter(value => value > 0)
   const within = (priority: number): PeekOptions => ({ after: priority === from ? after : undefined, limit, signal })

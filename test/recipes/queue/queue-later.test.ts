@@ -50,3 +50,28 @@ it.each([[0, true], [1, false]])('a release with the delay %d needs no role: %s'
   const commands = sent.map(bytes => decodeKvCommand(bytes))
   expect(commands.map(command => leasesGivenUp(command) !== undefined)).toEqual([needsNoRole])
 })
+
+it('an item that no handler has seen gives its share of the rate back, and one that was released as untried does not', async () => {
+  const queue = world.client().queue('q')
+  await world.run(queue.setLimits({ rate: 1, period: '1h' }))
+  await world.run(queue.push('a'))
+  const stop = new AbortController()
+  const aborted = queue.pop({ signal: stop.signal })
+  stop.abort(new Error('given up'))
+  await expect(world.run(aborted)).rejects.toThrow('given up')
+  const [item] = await world.run(queue.pop())
+  await world.run(item.release({ untried: true }))
+  expect([item.attempts, await world.run(queue.pop())]).toEqual([1, []])
+})
+
+it.each([[{ retry: { maxDelay: 2_000 } }, 2_000], [{ backoff: 600_000 }, 600_000]])('an invalid item obeys %j', async (options, wait) => {
+  const client = world.client()
+  await world.run(client.queue('q').push('no JSON'))
+  const failed: number[] = []
+  const stop = new AbortController()
+  const onError = (): void => { if (failed.push(world.clock.now()) === 2) stop.abort() }
+  const consuming = client.json().queue('q').consume(() => {}, { ...options, onError, signal: stop.signal })
+  await world.advance(wait + 1_000)
+  await world.run(consuming)
+  expect(Math.floor((failed[1] - failed[0]) / 1_000) * 1_000).toBe(wait)
+})
