@@ -20,6 +20,7 @@ function setTimeOfDay (time: number): void {
 }
 
 async function expectRulesOfKeys (shop: raftmesh.Cluster): Promise<void> {
+  await expect.poll(async () => await shop.get('token'), POLL).toBeUndefined()
   await shop.set('deleted', 'again')
   expect((await shop.read('deleted')).row?.version).toBeGreaterThan(3)
   await shop.txn({ then: [{ type: 'append', prefix: 'audit/', value: 'second' }] })
@@ -44,6 +45,13 @@ async function expectRulesOfQueues (shop: raftmesh.Cluster): Promise<void> {
   expect(await orders.pop()).toMatchObject([{ id: 'opened', key: 'order/1' }])
 }
 
+async function expectPausedTimeRuns ({ cron }: raftmesh.Cluster): Promise<void> {
+  const worker = await cron.run('launch', () => {})
+  await cron.resume('launch')
+  await expect.poll(async () => await cron.history('launch'), POLL).toMatchObject([{ state: 'done' }])
+  await worker.close()
+}
+
 it.each(FIXTURES)('the fixture "%s" of command set 15 opens whole, moves to the newest set, and its rules still hold', async fixture => {
   const { writtenAt, content } = expectedOf(fixture)
   setTimeOfDay(writtenAt + 2 * TOKEN_MS)
@@ -52,7 +60,7 @@ it.each(FIXTURES)('the fixture "%s" of command set 15 opens whole, moves to the 
   await expect.poll(() => shop.stats().commandSet, POLL).toBe(COMMAND_SET)
   // `toMatchObject` allows results to get new fields. Lists must be equal in length and order.
   expect(await readContent(shop)).toMatchObject(content)
-  for (const expectRules of [expectRulesOfKeys, expectRulesOfQueues]) await expectRules(shop)
+  for (const expectRules of [expectRulesOfKeys, expectRulesOfQueues, expectPausedTimeRuns]) await expectRules(shop)
   expect(await shop.verify()).toMatchObject({ ok: true })
 })
 
