@@ -22,8 +22,6 @@ import type { Timeline } from '../../kv/rules/queue-timeline.js'
 
 /** A page of the other group's rows, and what is needed to import it. */
 export interface ImportPart {
-  /** Command set of the importing group. */
-  readonly commandSet: number
   /** Cluster id of the other group, hex. */
   readonly source: string
   readonly rows: readonly KvRow[]

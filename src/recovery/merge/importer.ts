@@ -43,7 +43,7 @@ export async function findConflict ({ read, own }: Pick<ImporterPorts, 'own' | '
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
-  const { source, read, own, propose, commandSet } = ports
+  const { source, read, own, propose } = ports
   const now = await readOtherClock(read)
   const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
   const fullQueues = new Set<string>()
@@ -72,7 +72,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)
-    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, commandSet, areTwins, seeds }
+    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, areTwins, seeds }
     const command = await planImport(part, own, onSplit)
     const result = await run(propose, command)
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
