@@ -16,6 +16,19 @@ import type { Target } from '../../../recipes/shared/write-order.js'
 /** The properties of an item that `console.log` shows. */
 const PRINTED = ['sequence', 'id', 'key', 'value', 'attempts', 'errors', 'error']
 
+/** The facts about a JSON queue that a transaction of another view needs. */
+interface Origin { readonly namespace: string, readonly name: string, readonly codec: JsonCodec<unknown> }
+
+const origins = new WeakMap<object, Origin>()
+
+/** @throws InvalidArgumentError if `queue` is no JSON queue of this namespace. `what` begins the message */
+export function originOf (queue: unknown, namespace: string, what: string): Origin {
+  const origin = origins.get(queue as object)
+  if (origin === undefined) throw new InvalidArgumentError(`${what} must be a name or a queue of a JSON view, got ${describe(queue)}`)
+  if (origin.namespace === namespace) return origin
+  throw new InvalidArgumentError(`${what} belongs to ${origin.namespace}, and a transaction of ${namespace} cannot change it`)
+}
+
 /** Returns a handler's result as JSON text, or the error for which `toResult` drops it. The work is done, so this must not throw. */
 function encodeResult (result: unknown): unknown {
   try {
@@ -82,7 +95,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     return whenReady(codec.encode(own.value, what), ({ text }) => ({ ...own, value: text }))
   }
 
-  return withSummary('JsonQueue', ['name'], {
+  const view = withSummary<JsonQueue<T, Input, Result>>('JsonQueue', ['name'], {
     name,
     taken: { ...queue.taken, ack: async (token, sequences, options) => await queue.taken.ack(token, sequences, encodeAck(options)) },
     deadLetters: { ...queue.deadLetters, list: async options => await Promise.all((await queue.deadLetters.list(options)).map(toEntry)) },
@@ -134,4 +147,6 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
       })
     }
   })
+  origins.set(view, { namespace: context.kv.namespace, name, codec })
+  return view
 }

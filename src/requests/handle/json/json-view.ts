@@ -7,7 +7,6 @@ import { MAX_BATCH_OPERATIONS } from '../../../base/size-limits.js'
 import { encodeList, JsonCodec } from './json-codec.js'
 import { jsonCron } from './json-cron.js'
 import { mirroredJson } from './json-mirror.js'
-import { withOrigin } from './json-origins.js'
 import { jsonQueue } from './json-queue.js'
 import { checkScan, encodeOperation, toRow, valueOf, withKeyFields } from './json-rows.js'
 import { transactJson } from './json-txn.js'
@@ -69,7 +68,7 @@ export function jsonView<T, Input> (
       targets: () => [`topic ${topic}`], signal: options?.signal, send: async ({ text }) => await kv.publish(topic, text, options)
     }),
     subscribe: async (topic, options) => new ParsedSubscription(codec, await kv.subscribe(topic, options)),
-    queue: (...args) => withOrigin(jsonQueue(context, codec, recipes.queue(...args)), { namespace: kv.namespace, name: args[0], codec }),
+    queue: (...args) => jsonQueue(context, codec, recipes.queue(...args)),
     cron: jsonCron(codec, recipes.cron)
   })
 }
