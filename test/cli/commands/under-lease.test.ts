@@ -84,7 +84,7 @@ async function ttlsOf (prefix: string): Promise<number[]> {
   const reader = world.client()
   const { rows } = await world.run(reader.scan({ prefix }))
   const leases = await world.run(reader.leases.list())
-  return rows.flatMap(row => leases.find(({ id }) => id === row.lease)?.ttl ?? [])
+  return [...new Set(rows.map(row => row.lease))].flatMap(lease => leases.find(({ id }) => id === lease)?.ttl ?? [])
 }
 
 const LOCK = `lock ${NS} x --ttl 3000 --grace 10m`

@@ -205,10 +205,10 @@ describe('the last ticks', () => {
 })
 
 describe('the count of ticks', () => {
-  it('is that of going through them, also when the clocks change', () => {
+  it('is that of going through them, also when the clocks change', async () => {
     const expression = fc.constantFrom('*/20 * * * *', '5,50 7,37 1-3 * * *', '30 2 * * *', '15 */30 * * * SAT,SUN', '@hourly', '@daily')
     const time = fc.integer({ min: -30 * H, max: 30 * H })
-    fc.assert(fc.property(expression, fc.constantFrom(...CHANGES), time, time, (expression, [timeZone, at], one, other) => {
+    await fc.assert(fc.property(expression, fc.constantFrom(...CHANGES), time, time, (expression, [timeZone, at], one, other) => {
       const [after, until] = [Date.parse(at) + Math.min(one, other), Date.parse(at) + Math.max(one, other)]
       const ticks = cron(expression, timeZone)
       let count = 0
