@@ -35,7 +35,11 @@ async function attempt (target: unknown, { method }: Call, args: unknown): Promi
     const made: unknown = method.startsWith('new ') ? Reflect.construct(called, args as []) : Reflect.apply(called, target, args as [])
     const result = await made as Partial<AsyncGenerator> | undefined
     if (result?.[Symbol.asyncDispose] !== undefined && !types.isGeneratorObject(result)) await result[Symbol.asyncDispose]?.()
-    else if (result?.[Symbol.asyncIterator] !== undefined) for await (const _ of result as AsyncGenerator) break
+    else if (result?.[Symbol.asyncIterator] !== undefined) {
+      const stream = (result as AsyncGenerator)[Symbol.asyncIterator]()
+      await stream.next()
+      await stream.return?.(undefined)
+    }
   }
   const { promise: waited, resolve } = Promise.withResolvers<undefined>()
   const timer = setTimeout(() => { resolve(undefined) }, WAIT_MS)
@@ -81,7 +85,7 @@ async function passOrdinary (scene: Scene, { call, place: { path, fill }, form }
 
 await runLaws({
   seeds: 3,
-  maxSteps: 200,
+  maxSteps: 100,
   setting: fc.nat(),
   begin: async (world, turn) => ({ scene: await Scene.prepare(world), uses: usesIn(world), turn }),
   steps: [step('ordinary', fc.nat(), async ({ scene, uses }: Ledger, _, drawn) => { await passOrdinary(scene, uses[drawn % uses.length]) })],

@@ -48,7 +48,12 @@ const VALUES: Partial<Record<string, Table>> = {
   array: [[/(bootstrap|announce|reports)$/, () => []]],
   Duration: [[/heartbeat$/, () => '100ms'], [/(ttl|age|every|removeAfter|repairAfter|interval)$/, () => '1h'], [/./, () => 5_000]],
   Size: [[/\.key$/, () => 1_024], [/(append|value|command)$/, () => '2MiB'], [/./, () => '16MiB']],
-  Uint8Array: [[/(Key|keys\[\]|init|secret)$/, () => crypto.getRandomValues(new Uint8Array(32))], [/\.to$/, () => Buffer.from('z')], [/ key$/, scene => Buffer.from(scene.name())], [/./, () => Buffer.from('1')]],
+  Uint8Array: [
+    [/(Key|keys\[\]|init|secret)$/, () => crypto.getRandomValues(new Uint8Array(32))],
+    [/\.to$/, () => Buffer.from('z')],
+    [/ key$/, scene => Buffer.from(scene.name())],
+    [/./, () => Buffer.from('1')]
+  ],
   Date: [[/./, () => new Date(Date.now() + HOUR)]],
   AbortSignal: [[/./, () => new AbortController().signal]],
   AsyncIterable: [[/./, () => Readable.from([])]],

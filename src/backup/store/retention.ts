@@ -24,7 +24,8 @@ export function resolveKeep (keep: BackupKeep, what = 'keep'): Retention {
   // Digits alone are a count also in a text. `+30` may be a count, or days as `find` writes them.
   if (typeof keep === 'string' && /^\s*[\d.]+\s*$/.test(keep)) return countOf(Number(keep), what)
   if (typeof keep === 'string' && parseNumber(keep) !== undefined) {
-    throw new InvalidArgumentError(`${what} is ${quote(keep)}: write digits alone for a count, such as 30, or an age with a unit, such as 30d`)
+    throw new InvalidArgumentError(`${what} is ${quote(keep)}: write digits alone for a count, such as 30, ` +
+      'or an age with a unit, such as 30d')
   }
   if (typeof keep === 'string') return ageOf(keep, what)
   if (typeof keep === 'number') return countOf(keep, what)

@@ -100,8 +100,9 @@ async function * filesIn (directory: string, { output, json }: Context): AsyncGe
     for (const name of names.sort()) {
       const [key, path] = [folder + name, join(directory, folder, name)]
       const found = name.startsWith('.') ? 'its name is hidden' : await targetOf(path, root, parents)
-      if (typeof found === 'string') output.err(json ? toJson({ skipped: path, reason: found }) : `skipped ${path}: ${found}`, { isResult: true })
-      else if (found.isFolder) await visit(`${key}/`, [...parents, found.path])
+      if (typeof found === 'string') {
+        output.err(json ? toJson({ skipped: path, reason: found }) : `skipped ${path}: ${found}`, { isResult: true })
+      } else if (found.isFolder) await visit(`${key}/`, [...parents, found.path])
       else {
         await checkFileSize(path, 'the file', MAX_VALUE_BYTES)
         keys.push(key)
