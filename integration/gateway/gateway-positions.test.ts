@@ -11,7 +11,7 @@ it('refuses a position that the group has not reached, and accepts its latest on
   await using server = await serveHttp(nodes.all[0], { secret: SECRET })
   const http = new HttpCaller(() => [server.url], SECRET)
   const { index } = await cluster.eventLog('events').append('first')
-  const after = (id: number) => ({ headers: { 'last-event-id': String(id) } })
+  const after = (id: number) => ({ headers: { accept: 'text/event-stream', 'last-event-id': String(id) } })
 
   // The second watch would share the first one.
   const [current, ahead] = [await http.events('/v1/watch', after(index)), await http.events('/v1/watch', after(index + 1))]
