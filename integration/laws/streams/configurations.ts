@@ -46,7 +46,7 @@ function allowed (ledger: Ledger, { key, shape, metadata, deletes }: typeof chan
 
 async function make (ledger: Ledger, world: World, program: number, change: ConfigChange): Promise<ConfigWritten> {
   const config = open(ledger, world, program)
-  const options = { metadata: change.metadata, signal: ledger.signal, forward: true, peer: peerOf(world, program === 0) }
+  const options = { metadata: change.metadata, signal: ledger.signal, forward: true, ...peerOf(world, program === 0) }
   if (change.type === 'create') return await config.create(change.key, change.value, options)
   if (change.type === 'delete') return await config.delete(change.key, { ...options, expectedVersion: change.expectedVersion })
   return await config.update(change.key, change.value, { ...options, expectedVersion: change.expectedVersion })
@@ -66,7 +66,7 @@ export const CONFIG_STEPS = [
     async (ledger: Ledger, world, { program, changes, newKeys }) => {
       const added = Array.from({ length: newKeys }, (_, i) => ({ ...changes[0], key: `d${String(i).padStart(4, '0')}` }))
       const all = [...changes.toSorted((a, b) => a.key < b.key ? -1 : 1), ...added].map(each => allowed(ledger, each))
-      const results = await open(ledger, world, program).batch(all, { signal: ledger.signal, forward: true, peer: peerOf(world, program === 0) })
+      const results = await open(ledger, world, program).batch(all, { signal: ledger.signal, forward: true, ...peerOf(world, program === 0) })
       for (const [i, each] of all.entries()) note(ledger, world, each, results[i])
     }),
   step('change an old version', fc.record({ program, nth, shape }), async (ledger: Ledger, world, { program, nth, shape }) => {

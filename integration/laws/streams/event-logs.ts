@@ -61,7 +61,7 @@ export const LOG_STEPS = [
   ...often(4, step('append', fc.record({ program, name, amount, together: fc.boolean() }), async (ledger: Ledger, world, drawn) => {
     const { name, amount: { count, shape } } = drawn
     const log = world.handle(drawn.program).eventLog(name, name === 'log' ? undefined : { retain: ledger.setting.retain })
-    const options = { signal: ledger.signal, forward: true, peer: peerOf(world, drawn.program === 0) }
+    const options = { signal: ledger.signal, forward: true, ...peerOf(world, drawn.program === 0) }
     const calls: Array<Promise<Write>> = []
     for (let i = 0; i < count; i++) {
       const value = ledger.value(shape)

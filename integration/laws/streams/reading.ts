@@ -25,7 +25,9 @@ export async function unless<T> (refusal: abstract new (...args: never[]) => Err
 }
 
 /** Returns the option `peer`, which only a client has. */
-export const peerOf = (world: World, isNamed: boolean): ReadOptions['peer'] => isNamed && world.way === 'client' ? world.members[0].leader() : undefined
+export function peerOf (world: World, isNamed: boolean): Pick<ReadOptions, 'peer'> {
+  return isNamed && world.way === 'client' ? { peer: world.members[0].leader() } : {}
+}
 
 export const freshness = fc.record({
   isNamed: fc.boolean(),
@@ -39,7 +41,7 @@ export async function readOptions (
 ): Promise<ReadOptions> {
   if (options.consistency === 'bounded') await world.sleep(51)
   const { consistency, barrier, maxAge } = options
-  return { consistency, barrier, maxAge, signal, peer: peerOf(world, isNamed) }
+  return { consistency, barrier, maxAge, signal, ...peerOf(world, isNamed) }
 }
 
 /** Reads a stream with a limited patience. */
