@@ -114,7 +114,8 @@ export const KEY_STEPS = [
     if (world.way !== 'client') return
     ledger.faults++
     {
-      using _ = world.cutOff(1)
+      using outage = new DisposableStack()
+      outage.use(world.cutOff(1))
       for (let i = 0; i < 2; i++) await set(ledger, world, 0, key, ledger.value(shape))
       ledger.data.compacted = await revisionOf(world)
       await world.members[0].compact(ledger.data.compacted)

@@ -1,7 +1,7 @@
 import { FreshRuns } from '../../../base/async/fresh-runs.js'
 import { LinkedSignal, unlessAborted } from '../../../base/async/signals.js'
 import { UnavailableError } from '../../../errors.js'
-import type { HandleContext } from '../handle-context.js'
+import type { RecipeContext } from '../../../recipes/shared/context.js'
 
 /** A mirror, as a barrier sees it. */
 export interface CoveredMirror {
@@ -13,7 +13,9 @@ export interface CoveredMirror {
 export class OpenMirrors extends Set<CoveredMirror> {
   readonly #runs: FreshRuns<void>
 
-  constructor (namespace: string, context: HandleContext, latestRevision: (signal: AbortSignal) => Promise<number>) {
+  constructor (
+    namespace: string, context: Pick<RecipeContext, 'clock' | 'requestMs' | 'signal'>, latestRevision: (signal: AbortSignal) => Promise<number>
+  ) {
     super()
     const { clock, requestMs } = context
     this.#runs = new FreshRuns(clock, 0, async () => {
