@@ -58,14 +58,13 @@ export class FollowedWork implements Work {
     await Promise.all(this.running)
   }
 
-  /** Lets a worker of each version run a job with `maxExpiries`. The old client pauses and resumes the job. */
+  /** Lets a worker of each version run a job with `maxExpiries`. The old client resumes the job, and so rewrites it. */
   private async shareJob (version: string, client: Client): Promise<void> {
     let runs = 0
     await client.cron.run('limited', () => { runs++ }, { signal: this.stop.signal })
     const old = this.clients.get('old')
     if (old === undefined) return
-    await client.cron.add({ name: 'limited', schedule: { every: '1s' }, delivery: 'at-least-once', maxExpiries: 3 })
-    await old.cron.pause('limited')
+    await client.cron.add({ name: 'limited', schedule: { every: '1s' }, delivery: 'at-least-once', maxExpiries: 3, paused: true })
     await old.cron.resume('limited')
     this.finalChecks.push(async () => {
       expect(await client.cron.get('limited')).toMatchObject({ maxExpiries: 3 })
