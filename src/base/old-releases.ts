@@ -5,7 +5,8 @@ import { ProtocolVersionError } from '../errors.js'
 export const LEAST_COMMAND_SET = 15
 
 export const REFUSED_RELEASES = 'raftmesh 0.7.0 or earlier'
-export const HOW_TO_UPGRADE = 'Upgrade all nodes and programs to 0.8.0 first, or stop them all and upgrade them together: see docs/upgrades.md'
+export const HOW_TO_UPGRADE =
+  'Upgrade all nodes and programs to 0.8.0 first, or stop them all and upgrade them together: see docs/upgrades.md'
 
 export function tooOldError (peer: string): ProtocolVersionError {
   return new ProtocolVersionError(`node ${peer} runs ${REFUSED_RELEASES}, which does not work with 0.9.0 or later. ${HOW_TO_UPGRADE}`)

@@ -289,7 +289,8 @@ export const isRenewal = ({ keepAlive, propose }: Partial<Request>): boolean => 
 /** Returns whether a request may pass all earlier ones on a second stream: a renewal, or a probe, which has no namespace and no action. */
 export const mayBypass = (body: Omit<Request, 'id'>): boolean => isRenewal(body) || isProbe(body)
 
-const isProbe = (body: Omit<Request, 'id'>): boolean => body.namespace === '' && Object.values(body).every(field => typeof field !== 'object')
+const isProbe = (body: Omit<Request, 'id'>): boolean =>
+  body.namespace === '' && Object.values(body).every(field => typeof field !== 'object')
 
 /** The requests by which nodes find each other and their groups. */
 const SEARCHES = [
