@@ -450,10 +450,10 @@ declare module 'raftmesh' {
     delete(key: string, deleting?: ConfigDeleteOptions): Promise<ConfigWritten>;
     batch(changes: readonly ConfigChange[], options?: WriteOptions): Promise<ConfigWritten[]>;
     get(key: string, options?: ReadOptions): Promise<ConfigEntry | undefined>;
-    list({ prefix, ...options }?: {
+    list(options?: {
       prefix?: string | undefined;
     } & ReadOptions): Promise<ConfigList>;
-    history(key: string, { limit, ...options }?: {
+    history(key: string, reading?: {
       limit?: number | undefined;
     } & ReadOptions): Promise<ConfigVersion[]>;
     getVersion(key: string, version: number, options?: ReadOptions): Promise<ConfigVersion>;
@@ -681,7 +681,7 @@ declare module 'raftmesh' {
     [ON_RESULT]?: ((result?: unknown) => void) | undefined;
     readonly reset?: (() => Promise<void>) | undefined;
     readonly digest?: (() => Promise<Uint8Array>) | undefined;
-    constructor(machine: StateMachine, { sessions, answers }?: ExactlyOnceOptions);
+    constructor(machine: StateMachine, options?: ExactlyOnceOptions);
     apply(commands: readonly Command[]): Promise<Uint8Array[]>;
     snapshot(context?: SnapshotContext): AsyncIterable<Uint8Array>;
     restore(source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void>;
@@ -1511,6 +1511,7 @@ declare module 'raftmesh' {
   export interface PoolAdoptOptions extends AbortOptions {
     missingStayOff?: boolean | undefined;
     maxLeaseWait?: Duration | undefined;
+    countTime?: boolean | undefined;
     onProgress?: ((progress: PoolAdoptProgress) => void) | undefined;
   }
   export interface PoolAdoptProgress {
@@ -1527,6 +1528,7 @@ declare module 'raftmesh' {
     readonly name: string;
     readonly clusterId: string;
     readonly backup?: PoolBackupOrigin | undefined;
+    readonly countedMs?: number | undefined;
     readonly backedUp?: boolean | undefined;
   }
   export interface PoolBackupOptions extends AbortOptions {
@@ -1722,6 +1724,7 @@ declare module 'raftmesh' {
     readonly dead: number;
     readonly delayed: number;
     readonly blocked?: number | undefined;
+    readonly heldKeys?: number | undefined;
     readonly paused: boolean;
     readonly done?: number | undefined;
     readonly unattendedFor?: number | undefined;
@@ -1984,10 +1987,12 @@ declare module 'raftmesh' {
     readonly dataDir: string;
     readonly namespace: string;
     readonly encryptionKey?: JoinOptions['encryptionKey'];
+    readonly countTime?: boolean | undefined;
   }
   export interface Restored {
     readonly clusterId: string;
     readonly header: BackupHeader;
+    readonly countedMs: number;
   }
   export interface Retries {
     readonly max?: number | undefined;
@@ -2109,6 +2114,7 @@ declare module 'raftmesh' {
     readonly from: Date;
     readonly to: Date;
     readonly count: number | undefined;
+    readonly paused?: true;
   }
   export type SkipReason = 'busy' | 'full' | 'late' | 'missed';
   export interface SnapshotContext {
