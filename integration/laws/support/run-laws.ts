@@ -37,6 +37,8 @@ const FLAGS = {
   shrink: { type: 'boolean', default: false }
 } as const
 
+const print = (line: string): void => { process.stdout.write(`${line}\n`) }
+
 /** The main function of a subject's program. It prints each seed that fails, and ends the process. README.md has the flags. */
 export async function runLaws<Ledger extends object, Setting> (subject: Subject<Ledger, Setting>): Promise<never> {
   const { values } = parseArgs({ options: FLAGS })
@@ -59,8 +61,8 @@ export async function runLaws<Ledger extends object, Setting> (subject: Subject<
     })
     await fc.assert(property, { seed, numRuns: 1, endOnFailure: !values.shrink, plugins: [fc.unbiased()] }).catch(({ message, cause }: Error) => {
       failed++
-      console.log(`FAILED --seed ${seed} --way ${way}: ${cause instanceof Violation ? cause.message : inspect(cause ?? message)}`)
-      if (count === 1) console.log(message)
+      print(`FAILED --seed ${seed} --way ${way}: ${cause instanceof Violation ? cause.message : inspect(cause ?? message)}`)
+      if (count === 1) print(message)
     })
   }
   await new Promise(resolve => { process.stdout.write(`${count - failed} of ${count} seeds obey the laws\n`, resolve) })

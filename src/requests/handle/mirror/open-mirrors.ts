@@ -14,7 +14,8 @@ export class OpenMirrors extends Set<CoveredMirror> {
   readonly #runs: FreshRuns<void>
 
   constructor (
-    namespace: string, context: Pick<RecipeContext, 'clock' | 'requestMs' | 'signal'>, latestRevision: (signal: AbortSignal) => Promise<number>
+    namespace: string, context: Pick<RecipeContext, 'clock' | 'requestMs' | 'signal'>,
+    latestRevision: (signal: AbortSignal) => Promise<number>
   ) {
     super()
     const { clock, requestMs } = context
