@@ -30,7 +30,9 @@ import type { Configuration } from '../raft/types.js'
  *     The floors of versions and of appended keys, and appended keys that are text. Writes that keep the lease or the expiry of their key.
  *     Ids that count as long as their item is in the queue. Appends with a ttl. Bounds of increments, and comparisons of counters.
  *     Offers, by which a voter commits before its leader.
- * 16. The features that `NEEDED_SETS` gives this number.
+ * 16. Keys that are absent once the stored time has reached their expiry. The record of jumps. Tickets that end only with their lease.
+ *     Ids that are free once their item is deleted. Dead letters that hold their keys. Pushes that make a pending item more urgent.
+ *     Rates that count every item that a handler has seen.
  */
 export const COMMAND_SET = 16
 
@@ -41,10 +43,7 @@ export const NEEDED_SETS = {
   streamedSnapshots: 14,
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
   boundedCounters: 15,
-  exactExpiry: 16,
-  notedJumps: 16,
-  heldTickets: 16,
-  freedIds: 16, heldKeys: 16, urgentPushes: 16, unseenRefunds: 16
+  exactExpiry: 16, notedJumps: 16, heldTickets: 16, freedIds: 16, heldKeys: 16, urgentPushes: 16, unseenRefunds: 16
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
