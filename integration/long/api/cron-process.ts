@@ -1,7 +1,7 @@
 /** For the tests: a node in a process of its own that runs jobs, and can hang at a given point of a run. */
 import { createNode } from 'raftmesh'
 import { Cron } from '../../../src/recipes/cron/cron.js'
-import { WriteOrder } from '../../../src/recipes/shared/write-order.js'
+import { CallOrder } from '../../../src/recipes/shared/call-order.js'
 import { systemClock } from '../../../src/base/async/clock.js'
 import { silentLog } from '../../../src/base/log.js'
 import { emit, release, serve } from '../../../test/support/rpc.js'
@@ -66,7 +66,7 @@ const methods: CronMethods = {
   add: async job => { await cluster().cron.add(job) },
   subscribe: async ({ job, stopAt }) => {
     const cron = stopAt !== 'claim' ? cluster().cron : new Cron({
-      order: new WriteOrder({ clock: systemClock, requestMs: 10_000, signal: new AbortController().signal }),
+      order: new CallOrder({ clock: systemClock, requestMs: 10_000, signal: new AbortController().signal }),
       waitForItems: async () => { throw new Error('not for cron') },
       waitsOf: () => { throw new Error('not for cron') }, countTickets: () => { throw new Error('not for cron') },
       pagesOf: () => { throw new Error('not for cron') },

@@ -7,7 +7,7 @@ import type { Log } from '../../base/log.js'
 import type { JumpList } from './positions.js'
 import type { RenewedLease } from './renewals.js'
 import type { RunningWork } from './running-work.js'
-import type { WriteOrder } from './write-order.js'
+import type { CallOrder } from './call-order.js'
 
 /** With `clusterId`, a command that names a lease is refused with LockLostError if the handle has moved to another group. */
 export interface CommandOptions extends WriteOptions, OwnLease {
@@ -40,7 +40,7 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   readonly namespace?: string
   readonly kv: KeyValue
   /** The writes of `kv` that have not left yet. */
-  readonly order: WriteOrder
+  readonly order: CallOrder
   /**
    * Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. The answer to a
    * join or a take names the group.

@@ -39,7 +39,7 @@ import { noteAcknowledgements } from '../../recipes/queue/queue-transaction.js'
 import { WatchStarts } from './watch-starts.js'
 import { KvWatch } from './watch.js'
 import { targetsOfCommand } from './write-targets.js'
-import { WriteOrder } from '../../recipes/shared/write-order.js'
+import { CallOrder } from '../../recipes/shared/call-order.js'
 import type { KeptLeases, LeaseContext } from './lease.js'
 import type { MirrorHandle } from './mirror/mirror.js'
 import type { MirrorSource } from './mirror/mirror-feed.js'
@@ -358,7 +358,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       ...this.context,
       namespace: this.namespace,
       kv: this,
-      order: new WriteOrder(this.context),
+      order: new CallOrder(this.context),
       live: this.#live,
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
       pagesOf: options => KvHandle.pagesOf(this, options),

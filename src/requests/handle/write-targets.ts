@@ -4,7 +4,7 @@ import { isBytes } from '../../base/realms.js'
 import { toSpan } from '../protocol/spans.js'
 import type { KeyRange } from '../../api/api.js'
 import type { KvCommand } from '../../kv/commands/kv-types.js'
-import type { Target } from '../../recipes/shared/write-order.js'
+import type { Target } from '../../recipes/shared/call-order.js'
 
 type Part = KeyRange & { readonly type?: string, readonly queue?: string | { readonly name: string } }
 

@@ -2,7 +2,7 @@ import { CronScheduler } from '../../../src/recipes/cron/scheduler.js'
 import { progressKey } from '../../../src/recipes/cron/rows.js'
 import { World } from '../support/world.js'
 import { silentLog } from '../../../src/base/log.js'
-import { WriteOrder } from '../../../src/recipes/shared/write-order.js'
+import { CallOrder } from '../../../src/recipes/shared/call-order.js'
 import type { Share } from '../../../src/scheduling/scheduler.js'
 import type { Log } from '../../../src/base/log.js'
 import type { Answer, Query, QueryType } from '../../../src/requests/protocol/queries.js'
@@ -57,7 +57,7 @@ export class CronWorld extends World {
   scheduler (client: SimClient, sight?: NodePresence, log: Log = silentLog, share?: Share): CronScheduler {
     const signal = new AbortController().signal
     const context: RecipeContext = {
-      order: new WriteOrder({ clock: client.process, requestMs: 10_000, signal }),
+      order: new CallOrder({ clock: client.process, requestMs: 10_000, signal }),
       leaseWithGrace: () => { throw new Error('not for a scheduler') },
       waitsOf: () => { throw new Error('not for cron') }, countTickets: () => { throw new Error('not for cron') },
       pagesOf: () => { throw new Error('not for cron') },

@@ -11,7 +11,7 @@ import type { JsonCodec } from './json-codec.js'
 import type { AsJson, JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueItemStatus } from '../../../recipes/json-types.js'
 import type { AckOptions, ItemName, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../../recipes/shared/context.js'
-import type { Target } from '../../../recipes/shared/write-order.js'
+import type { Target } from '../../../recipes/shared/call-order.js'
 
 /** The properties of an item that `console.log` shows. */
 const PRINTED = ['sequence', 'id', 'key', 'value', 'attempts', 'errors', 'error']

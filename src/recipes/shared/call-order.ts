@@ -20,7 +20,7 @@ export type Target = Uint8Array | KeySpan | string
 
 export interface OrderContext { readonly clock: Clock, readonly requestMs: number, readonly signal: AbortSignal }
 
-export interface OrderedWrite<Input, Result> {
+export interface OrderedCall<Input, Result> {
   /** Is called only if the write may have to wait. */
   readonly targets: () => readonly Target[]
   readonly signal: AbortSignal | undefined
@@ -49,7 +49,7 @@ export async function inTurn<T> (steps: () => Promise<T>): Promise<T> {
 interface Range { readonly from: string, readonly to: string }
 interface Footprint { readonly keys: readonly string[], readonly ranges: readonly Range[] }
 
-export class WriteOrder {
+export class CallOrder {
   /** The calls that have not ended, and the ended ones that follow such a call. */
   readonly #calls = new Map<PendingCall, Footprint & { readonly position: number }>()
   readonly #lastOf = new Map<string, PendingCall>()
@@ -65,7 +65,7 @@ export class WriteOrder {
   get position (): number { return this.#position }
 
   /** Sends a write when its input is ready, and the earlier writes of its targets have left. If that is so now, it waits for nothing. */
-  send<Input, Result> (input: Input | Promise<Input>, write: OrderedWrite<Input, Result>): Promise<Result> {
+  send<Input, Result> (input: Input | Promise<Input>, write: OrderedCall<Input, Result>): Promise<Result> {
     if (!isPromise(input) && this.isFree) return write.send(input)
     // The call may be refused before it looks at its input.
     if (isPromise(input)) input.catch(() => {})
@@ -127,7 +127,7 @@ function footprintOf (targets: readonly Target[]): Footprint {
 }
 
 async function sendInTurn<Input, Result> (
-  pending: PendingCall, input: Input | Promise<Input>, write: Omit<OrderedWrite<Input, Result>, 'targets'>
+  pending: PendingCall, input: Input | Promise<Input>, write: Omit<OrderedCall<Input, Result>, 'targets'>
 ): Promise<Result> {
   using call = pending
   call.limitWait()
