@@ -103,7 +103,7 @@ describe('an encrypted pool', () => {
     await cp(pathOf('pool/target'), from, { recursive: true })
     await using node = await startNode(raftmesh, join(directory, 'node'))
     const pool = await openPool(node, 'force')
-    for (const result of await pool.restoreAll({ from })) if (result.outcome === 'failed') throw result.error
+    for (const result of await pool.restoreAll({ from, countTime: false })) if (result.outcome === 'failed') throw result.error
     await expectWhole(pool)
   })
 })

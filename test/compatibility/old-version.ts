@@ -35,8 +35,8 @@ const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
 
 const run = promisify(execFile)
 
-/** Root of the repository, also for the compiled copy of this file. */
-export const root = fileURLToPath(new URL(import.meta.url.endsWith('.js') ? '../../..' : '../..', import.meta.url))
+/** Root of the repository, also for the compiled and the bundled copy of this file. */
+export const root = fileURLToPath(import.meta.url.replace(/(dist\/(bundled\/)?)?test\/compatibility\/[^/]+$/, ''))
 
 /** Returns whether git is installed and this clone has the commit. */
 export async function hasCommit (commit: string): Promise<boolean> {

@@ -10,7 +10,9 @@ import { MAX_HEADER_BYTES } from '../../src/addons/gateway/server.js'
 import { MAX_DEPTH, MAX_ENTRY_LENGTH } from '../../src/base/json-source.js'
 import { MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS, MAX_ROW_BYTES } from '../../src/kv/store/kv-snapshot.js'
 import { MAX_EXPIRING_BATCH } from '../../src/api/kv-limits.js'
-import { MAX_KEY_TTL, MAX_LEASE_KEYS, MAX_LEASES, MAX_RANGE_DELETE, MAX_SESSION_ANSWERS, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/kv/commands/kv-types.js'
+import {
+  MAX_KEY_TTL, MAX_LEASE_KEYS, MAX_LEASES, MAX_RANGE_DELETE, MAX_SESSION_ANSWERS, MAX_SKIPPED_KEYS, MAX_TXN_RANGES, MAX_TXN_READ
+} from '../../src/kv/commands/kv-types.js'
 import { MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME } from '../../src/kv/rules/queue-rows.js'
 import { MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY, MAX_TXN_QUEUES, MAX_WORKER_NAME } from '../../src/kv/commands/queue-codec.js'
 import { QUEUE_LIMITS } from '../../src/kv/commands/queue-options.js'
@@ -19,6 +21,7 @@ import { MAX_TXN_KEPT } from '../../src/kv/rules/queue-finished.js'
 import { MAX_KEPT_FAILURES } from '../../src/kv/rules/queue-extras.js'
 import { MAX_TXN_OPS } from '../../src/kv/commands/txn-codec.js'
 import { MAX_POLICY_LENGTH } from '../../src/raft/configuration.js'
+import { EVENT_BYTES, READ_BYTES } from '../../src/recipes/event-log/event-log.js'
 import { MAX_CONFIG_KEY } from '../../src/recipes/config/config-rows.js'
 import { MAX_DATA } from '../../src/recipes/cron/job.js'
 import { MAX_SCHEDULE_LENGTH } from '../../src/recipes/cron/schedule.js'
@@ -53,7 +56,7 @@ const forUsers: Rows = [
   ['comparisons', defaultLimits.batch, MAX_TXN_OPS],
   ['ttl of a key', MAX_KEY_TTL / (365.25 * 86_400_000)],
   ['number in a key', Number.MAX_SAFE_INTEGER],
-  ['ranges that a transaction', MAX_TXN_RANGES, MAX_RANGE_DELETE],
+  ['ranges that a transaction', MAX_TXN_RANGES, MAX_RANGE_DELETE, MAX_SKIPPED_KEYS],
   ['reads of a transaction', MAX_TXN_READ],
   ['rows in a page', PAGE, MAX_PAGE],
   ['uncommitted', defaultLimits.uncommitted],
@@ -73,6 +76,7 @@ const forUsers: Rows = [
   ['queues that one transaction', MAX_TXN_QUEUES],
   ['permits', MAX_PERMITS],
   ['participants', MAX_COUNT],
+  ['events of one `read`', READ_BYTES, EVENT_BYTES],
   ['key of a configuration', MAX_CONFIG_KEY],
   ['data of a cron job', MAX_DATA],
   ['policy', MAX_PEERS, MAX_RULES, MAX_POLICY_LENGTH],

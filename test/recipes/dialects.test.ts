@@ -135,16 +135,17 @@ it('a date in ms is taken, also if it has passed', async () => {
 })
 
 describe('an import', () => {
-  async function importLines (entries: object[]): Promise<void> {
+  async function importLines (entries: object[], ttlUnit?: 'ms'): Promise<void> {
     // Outside of the world, which cannot wait while the parser loads its decoder from the disk.
-    const parsed = await Array.fromAsync(parseEntries(Readable.from(entries.map(entry => JSON.stringify(entry)))))
+    const parsed = await Array.fromAsync(parseEntries(Readable.from(entries.map(entry => JSON.stringify(entry))), { ttlUnit }))
     await world.run(importEntries(client, Readable.from(parsed)))
   }
 
   it('refuses a ttl that is a date', async () => {
-    for (const ttl of ['21d', 21 * 86_400_000, '1798740000ms']) await importLines([{ key: 'a', value: 'v', ttl }])
-    for (const ttl of [1_798_740_000, 1_798_740_000_000]) {
-      await expect(importLines([{ key: 'a', value: 'v', ttl }])).rejects.toThrow('looks like a date')
-    }
+    for (const ttl of ['21d', '1798740000ms']) await importLines([{ key: 'a', value: 'v', ttl }])
+    await importLines([{ key: 'a', value: 'v', ttl: 21 * 86_400_000 }], 'ms')
+    await expect(importLines([{ key: 'a', value: 'v', ttl: 1_798_740_000 }])).rejects.toThrow('has no unit')
+    await expect(importLines([{ key: 'a', value: 'v', ttl: 1_798_740_000_000 }], 'ms')).rejects.toThrow('date')
+    await expect(world.run(importEntries(client, [{ key: 'a', value: 'v', ttl: 1_798_740_000 }]))).rejects.toThrow('looks like a date')
   })
 })

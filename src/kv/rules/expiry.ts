@@ -14,7 +14,7 @@ import type { CommandContext, KvOp, KvRow, RefusalReason, View } from '../comman
  * due. A write with a ttl replaces both, so a key never has more than one entry.
  *
  * A key is absent once the stored time has reached its due time, although a tick deletes it only later. The leader stamps every command
- * of keys that may meet such a key. The command deletes those that it names, and steps over those in its ranges. Reads leave them out:
+ * of keys that may meet such a key. The command deletes those that it names, or finds in its ranges. Reads leave them out:
  * see local/expiry-wait.ts. Before command set 16, a key exists until it is deleted.
  */
 export interface Expiry { readonly due: number, readonly modRevision: number }
@@ -49,7 +49,9 @@ export function keyOfEntry (entry: Uint8Array): Uint8Array | undefined {
 }
 
 /** Returns whether a row has expired at the time of a command, and counts it if so. */
-export function meetsExpired (view: View, row: Pick<KvRow, 'key' | 'modRevision'>, { stamp, expired }: CommandContext): boolean {
+export function meetsExpired (
+  view: Pick<View, 'row'>, row: Pick<KvRow, 'key' | 'modRevision'>, { stamp, expired }: CommandContext
+): boolean {
   if (expired === undefined || !isExpiredAt(view, row, stamp?.now)) return false
   expired.count++
   return true

@@ -1,10 +1,11 @@
 import { isSteps, mayPauseAt } from '../../scheduling/steps.js'
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { equalBytes } from '../../base/bytes.js'
-import { MAX_RANGE_DELETE, MAX_SKIPPED_KEYS, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
+import { MAX_RANGE_DELETE, MAX_TXN_RANGES, MAX_TXN_READ } from '../commands/kv-types.js'
 import { takeAppendedKey } from './appended-keys.js'
 import { AFTER_CLOCK_ROWS, CLOCK_ROWS, spansClock } from './clock.js'
-import { dropIfExpired, meetsExpired, runPut, setDueTime } from './expiry.js'
+import { ExpiredInRanges } from './expired-in-ranges.js'
+import { dropIfExpired, runPut, setDueTime } from './expiry.js'
 import { harmsTicket, isHeldTicket } from './held-tickets.js'
 import { counterOf } from './increment.js'
 import { QueueOperations } from './queue.js'
@@ -16,8 +17,6 @@ import type {
 
 /** A transaction with more operations than these is too costly to run twice. */
 const FEW_OPS = 100
-/** Fewest rows to read again from a range that has expired keys. Each read makes the command start again. */
-const LEAST_REREAD = 1_000
 
 /**
  * Runs operations in order. Each sees the changes of those before it. If one is refused, all are: the caller then undoes the changes (see
@@ -66,6 +65,7 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
     results.push(result)
   }
   run.finish()
+  if (run.expired !== undefined) yield * run.expired.delete(run.rangeKeysLeft)
   return { ok: true, type: 'txn', revision: context.revision, succeeded, results }
 }
 
@@ -98,22 +98,6 @@ function rowsOf (view: View, op: RangeOp, limit: number, context: CommandContext
   return goesOn ? [...before, ...read(AFTER_CLOCK_ROWS, to, limit - before.length)] : before
 }
 
-/** Like {@link rowsOf}, without the keys that have expired. */
-function * presentRowsOf (view: View, op: RangeOp, limit: number, context: CommandContext): Steps<KvRow[] | RefusalReason> {
-  const { expired } = context
-  if (expired === undefined) return rowsOf(view, op, limit, context)
-  const present: KvRow[] = []
-  for (let wanted = limit, seen = 0; ; wanted = Math.min(Math.max(4 * wanted, LEAST_REREAD), limit + MAX_SKIPPED_KEYS)) {
-    const rows = rowsOf(view, op, wanted, context)
-    for (; seen < rows.length && present.length < limit; seen++) {
-      if (mayPauseAt(seen)) yield
-      if (!meetsExpired(view, rows[seen], context)) present.push(rows[seen])
-      else if (expired.count > MAX_SKIPPED_KEYS) return 'too-many-keys'
-    }
-    if (present.length === limit || rows.length < wanted) return present
-  }
-}
-
 function matches (view: View, compare: Compare): boolean | RefusalReason {
   const row = view.row(compare.key)
   if (compare.target === 'value') return row !== undefined && equalBytes(row.value, compare.operand)
@@ -137,6 +121,8 @@ export class TxnRun {
   position = 0
   /** An operation may have moved a key's expiry to this revision, also in a command without a stamp. A later put must remove it. */
   hasKeptExpiry = false
+  /** Undefined until an operation has read a range. */
+  expired: ExpiredInRanges | undefined
   #queues: QueueOperations | undefined
   #ranges = 0
   #rangeKeys = 0
@@ -145,6 +131,8 @@ export class TxnRun {
   constructor (readonly view: View, readonly context: CommandContext) {}
 
   get queues (): QueueOperations { return this.#queues ??= new QueueOperations(this.view, this.context) }
+
+  get rangeKeysLeft (): number { return MAX_RANGE_DELETE - this.#rangeKeys }
 
   finish (): void { this.#queues?.finish() }
 
@@ -215,9 +203,10 @@ export class TxnRun {
   * #range (op: RangeOp, ahead = 0): Steps<KvRow[] | RefusalReason> {
     const { limit = Infinity } = op
     if (++this.#ranges > MAX_TXN_RANGES) return 'too-many-ranges'
-    const left = MAX_RANGE_DELETE - this.#rangeKeys
-    const rows = yield * presentRowsOf(this.view, op, Math.min(limit + ahead, left + 1), this.context)
-    if (typeof rows === 'string') return rows
+    const { view, context } = this
+    this.expired ??= new ExpiredInRanges(view, context)
+    const rows = yield * this.expired.presentRows(most => rowsOf(view, op, most, context), Math.min(limit + ahead, this.rangeKeysLeft + 1))
+    if (rows === undefined) return 'too-many-keys'
     this.#rangeKeys += Math.min(rows.length, limit)
     return this.#rangeKeys > MAX_RANGE_DELETE ? 'too-many-keys' : rows
   }

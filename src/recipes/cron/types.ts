@@ -134,7 +134,7 @@ export interface Skip {
   /** Number of skipped ticks. It may be undefined if they spread over more than a year, and they then count as one in `skipped`. */
   readonly count: number | undefined
   /** Set if the ticks were missed because the job was paused. */
-  readonly paused?: true
+  readonly paused?: true | undefined
 }
 
 /**

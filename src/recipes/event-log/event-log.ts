@@ -45,8 +45,8 @@ const LAST = 10
 /** Number of events in one request. */
 const PAGE = 1_000
 /** `read` takes no further page when it has this many bytes. An event counts with `EVENT_BYTES` more. */
-const READ_BYTES = 64 << 20
-const EVENT_BYTES = 200
+export const READ_BYTES = 64 << 20
+export const EVENT_BYTES = 200
 /** Number of rows that one command deletes. */
 const TRIM = 1_000
 /** One in this many parts of `retain`: the log is trimmed each time that so many events were appended. */

@@ -1,4 +1,3 @@
-import { raceSignal } from 'race-signal'
 import { ForeignClusterError, isError, LeaseNotFoundError, LockLostError, messageOf } from '../../errors.js'
 import { checkSignal } from '../../base/arguments.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
@@ -214,9 +213,10 @@ export class HeldTicket implements Held {
 
   /** The next holder must find the writes of this one, also those that leave late. */
   #leave (options?: AbortOptions): Promise<void> {
-    const written = this.context.order.since(this.#heldSince)
-    if (written === undefined) return this.ticket.leave(options)
+    const { order } = this.context
+    const leave = (): Promise<void> => this.ticket.leave(options)
+    if (order.isFree) return leave()
     checkSignal(options, 'release')
-    return raceSignal(written.then(async () => { await this.ticket.leave(options) }), options?.signal)
+    return order.afterCallsSince(this.#heldSince, leave, options?.signal)
   }
 }

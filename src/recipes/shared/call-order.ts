@@ -81,13 +81,12 @@ export class CallOrder {
     return Object.assign(this.#add(footprint, this.#earlier(footprint), signal), { isUpdate: true })
   }
 
-  /** Resolves when the writes that were called since `position` have left or were refused. Returns undefined if there are none. */
-  since (position: number): Promise<void> | undefined {
-    if (this.isFree) return undefined
+  /** Calls `run` when the writes that were called since `position` have left or were refused, even if `signal` has ended the wait. */
+  afterCallsSince (position: number, run: () => Promise<void>, signal: AbortSignal | undefined): Promise<void> {
     const earlier = new Set(this.#calls.entries().filter(([, call]) => call.position >= position).map(([call]) => call))
-    if (earlier.size === 0) return undefined
+    if (earlier.size === 0) return run()
     const call = new PendingCall(this.context, earlier, [], () => {})
-    return sendInTurn(call, undefined, { signal: undefined, send: async () => {} })
+    return raceSignal(sendInTurn(call, undefined, { signal: undefined, send: async () => {} }).then(run), signal)
   }
 
   #earlier ({ keys, ranges }: Footprint): Set<PendingCall> {
@@ -249,6 +248,7 @@ export class PendingCall implements Disposable {
 
   #tooSlow (): ConflictError {
     return new ConflictError('This call was refused, because a later write of the same key or the release of a lock has waited ' +
-      `${this.context.requestMs} ms for it: nothing was written. Await it before the next call, or raise timeouts.request`)
+      `${this.context.requestMs} ms for it: nothing was written. If its function waits for a lock, take that lock before the call. ` +
+      'If the function is only slow, await the call first, or raise timeouts.request')
   }
 }

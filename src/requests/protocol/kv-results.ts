@@ -4,7 +4,7 @@ import {
 } from '../../errors.js'
 import { decodeBundle } from '../../kv/commands/bundle.js'
 import { decodeKvResult } from '../../kv/definitions/kv-result.js'
-import { MAX_RANGE_DELETE, MAX_TXN_RANGES } from '../../kv/commands/kv-types.js'
+import { MAX_RANGE_DELETE, MAX_SKIPPED_KEYS, MAX_TXN_RANGES } from '../../kv/commands/kv-types.js'
 import type { RaftMeshError } from '../../errors.js'
 import type { KvAnswer, KvResult, RefusalReason } from '../../kv/commands/kv-types.js'
 
@@ -22,7 +22,7 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
     'revoke those that it does not need, or wait until some expire. Peers that have their rights from the rule for "*" count as one'),
   'lease-full': () => new TooLargeError('The lease has the maximum number of keys: use another lease for more'),
   'too-many-keys': () => new TooLargeError(`The range has more than ${MAX_RANGE_DELETE} keys, the maximum for one command: ` +
-    'set a limit, and repeat it until none are left'),
+    `set a limit, and repeat it until none are left. If over ${MAX_SKIPPED_KEYS} of its keys have just expired, try again later`),
   'too-many-ranges': () => new TooLargeError(`The transaction has more than ${MAX_TXN_RANGES} ranges: ` +
     'split it, or name the keys one by one'),
   'not-a-number': () => new InvalidValueError('Cannot increment a key whose value is not a decimal integer such as "42" or "-7", ' +

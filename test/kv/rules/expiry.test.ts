@@ -156,9 +156,20 @@ describe('a key whose time is over, before a tick deletes it', () => {
     kv.at(0, { type: 'batch', ops: Array.from({ length: 10_001 }, (_, i) => expiring(`a${i}`, 5)) })
     kv.at(0, txn(kvPut('b', 'v'), kvPut('c', 'v')))
     const [from, scan] = [bytes('a'), { type: 'scan', from: bytes('a'), limit: 1 } as const]
+    expect(kv.at(10, txn(...new Array<TxnOp>(MAX_SKIPPED_KEYS / 10_000).fill(scan))).result).toEqual({ ok: false, reason: 'too-many-keys' })
     expect(kv.at(10, txn(scan, { type: 'count', from })).result)
       .toMatchObject({ results: [{ rows: [{ key: bytes('b') }], more: true }, { count: 2 }] })
-    expect(kv.at(10, txn(...new Array<TxnOp>(MAX_SKIPPED_KEYS / 10_000).fill(scan))).result).toEqual({ ok: false, reason: 'too-many-keys' })
+  })
+
+  it('is deleted by a range that steps over it, unless the command writes it', () => {
+    const kv = new TimedKv()
+    const names = Array.from({ length: 1_500 }, (_, i) => `a${1_000 + i}`)
+    // Some keys are permanent or last longer, and some expiries have lost their keys.
+    kv.at(0, { type: 'batch', ops: names.map((name, i) => expiring(name, i % 5 === 0 ? 500 : 5)) })
+    kv.at(1, { type: 'batch', ops: names.filter((_, i) => i % 5 === 1).map(name => kvPut(name, 'v')) })
+    kv.at(2, { type: 'batch', ops: names.filter((_, i) => i % 5 === 2).map(name => kvDelete(name)) })
+    expect(kv.at(10, txn({ type: 'count', from: bytes('a') }, kvPut(names[3], 'w'))).result).toMatchObject({ results: [{ count: 600 }, {}] })
+    expect(kv.keys).toEqual(names.filter((_, i) => i % 5 < 2 || i === 3))
   })
 })
 

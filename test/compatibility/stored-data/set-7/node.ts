@@ -40,7 +40,8 @@ async function restoreHost (raftmesh: Raftmesh, dataDir: string, place: string):
   await raftmesh.restoreGroup(backups.read(newest), { dataDir, namespace: JOBS, countTime: false })
   const host = await startHost(raftmesh, { dataDir, place, founds: ['pool'] })
   await host.pool.ready()
-  for (const result of await host.pool.restoreAll({ from: place })) if (result.outcome === 'failed') throw result.error
+  const results = await host.pool.restoreAll({ from: place, countTime: false })
+  for (const result of results) if (result.outcome === 'failed') throw result.error
   return host
 }
 
