@@ -146,6 +146,6 @@ describe('an import', () => {
     await importLines([{ key: 'a', value: 'v', ttl: 21 * 86_400_000 }], 'ms')
     await expect(importLines([{ key: 'a', value: 'v', ttl: 1_798_740_000 }])).rejects.toThrow('has no unit')
     await expect(importLines([{ key: 'a', value: 'v', ttl: 1_798_740_000_000 }], 'ms')).rejects.toThrow('date')
-    await expect(world.run(importEntries(client, [{ key: 'a', value: 'v', ttl: 1_798_740_000 }]))).rejects.toThrow('looks like a date')
+    await expect(world.run(importEntries(client, Readable.from([{ key: 'a', value: 'v', ttl: 1_798_740_000 }])))).rejects.toThrow('looks like a date')
   })
 })

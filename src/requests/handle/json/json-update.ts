@@ -3,7 +3,7 @@ import { backoffMs } from '../../../base/async/backoff.js'
 import { pause } from '../../../base/async/signals.js'
 import { forCaller } from '../../../base/caller-stack.js'
 import { isTransient } from '../../../base/failures.js'
-import { ConflictError } from '../../../errors.js'
+import { ConflictError, messageOf } from '../../../errors.js'
 import { showKey } from '../../../api/validate.js'
 import { checkFunction } from './json-codec.js'
 import { Reservation } from './reservation.js'
@@ -24,6 +24,9 @@ const KEPT_MS = { least: 250, most: 10_000 }
 /** Last attempt that may reserve its key for longer. That does not help against plain writes. */
 const PATIENT_ATTEMPTS = 3
 
+/** A new value, and the row that it was computed from. */
+interface Computed<T> { readonly row: Row | undefined, readonly encoded: Encoded<T> }
+
 /**
  * Changes a value by compare-and-set; see `JsonKeyValue.update`.
  *
@@ -35,17 +38,18 @@ export async function updateJson<T> (
 ): Promise<T> {
   checkFunction(change, 'The second argument of update')
   checkOptions(options, ['maxAttempts', 'lease', 'ttl', 'forward', 'peer', 'signal'], 'the options of update')
-  const { kv, clock, random } = context
+  const { kv, clock, log, random } = context
   const { signal, forward, peer, ttl } = options
   const maxAttempts = checkInteger(options.maxAttempts ?? DEFAULT_ATTEMPTS, 1, MAX_ATTEMPTS, 'maxAttempts')
   const lease = options.lease === undefined ? undefined : checkLease(options.lease)
-  const compute = async (row: Row | undefined): Promise<Encoded<T>> => {
+  const encodeChanged = async (row: Row | undefined): Promise<Encoded<T>> => {
     const whatNew = `The new value of ${showKey(key)}`
     if (row === undefined) return await codec.encode(await change(undefined), whatNew, key)
     const { value, encode } = await codec.edit(row.value, `The value of ${showKey(key)}`, whatNew, key)
     return await encode(await change(value))
   }
   using call = context.order.addUpdate(key, signal)
+  const compute = async (row: Row | undefined): Promise<Computed<T>> => ({ row, encoded: await call.runProgram(encodeChanged(row)) })
   const read = async (): Promise<Row | undefined> => {
     const askedAt = clock.now()
     try {
@@ -55,6 +59,23 @@ export async function updateJson<T> (
       const isShared = isTransient(error) && signal?.aborted !== true && peer === undefined
       for (const later of isShared ? call.waiting() : []) if (later.isUpdate && later.calledAt <= askedAt) later.refuse(error)
       throw error
+    }
+  }
+  /**
+   * The first read can pass the handle's earlier writes. The comparison notices that, unless `change` has thrown. Then a transaction, which
+   * follows those writes, reads the key again.
+   */
+  const computeFirst = async (row: Row | undefined): Promise<Computed<T>> => {
+    try {
+      return await compute(row)
+    } catch (error) {
+      call.signal.throwIfAborted()
+      const again = await kv.txn({ then: [{ type: 'get', key }] }, { signal, forward, peer }).catch((cause: unknown) => {
+        log('an update has not read its key again: %s', messageOf(cause))
+      })
+      const found = again?.results[0]
+      if (found?.type !== 'get' || found.row?.modRevision === row?.modRevision) throw error
+      return await compute(found.row)
     }
   }
   const attempt = async (): Promise<T> => {
@@ -69,9 +90,9 @@ export async function updateJson<T> (
         await pause(clock, Math.max(0, askedAt + ms - clock.now()), call.signal)
         continue
       }
-      const row = reserved === undefined ? await read() : reserved.row
+      const found = reserved === undefined ? await read() : reserved.row
       call.signal.throwIfAborted()
-      const { text, value } = await call.runProgram(compute(row))
+      const { row, encoded: { text, value } } = await (reserved === undefined && attempts === 0 ? computeFirst(found) : compute(found))
       const isKept = row !== undefined && ttl === undefined && lease === undefined
       const lifetime = !isKept ? { ttl, lease } : row.lease === 0 ? { keepTtl: true } : { lease: row.lease }
       const isLast = ++attempts === maxAttempts

@@ -63,10 +63,31 @@ describe('a write behind one that leaves late', () => {
   it('may be one of very many', async () => {
     const update = kv.json().update('a', () => { throw new Error('no') })
     let sent = 0
-    kv.propose = async () => { throw new Error(String(sent++)) }
+    kv.propose = async what => { throw new Error(what === 'set' ? String(sent++) : what) }
     const ends = Promise.allSettled(Array.from({ length: 4_000 }, async () => await kv.set('a', '1')))
     expect(await outcomes(update)).toEqual(['Error'])
     expect((await ends).every((end, i) => end.status === 'rejected' && end.reason.message === String(i))).toBe(true)
+  })
+})
+
+describe('an update behind a write that is under way', () => {
+  const withdraw = (balance: number | undefined): number => {
+    if ((balance ?? 0) < 50) throw new RangeError('too little')
+    return balance! - 50
+  }
+
+  it('does not fail for the value from before that write', async () => {
+    const propose = kv.propose.bind(kv)
+    kv.propose = async (...args) => await pause(world.clock, 100).then(async () => await propose(...args))
+    expect(await outcomes(kv.increment('a', 80), kv.json<number>().update('a', withdraw))).toEqual(['done', 'done'])
+    expect(await textOf('a')).toBe('30')
+  })
+
+  it('calls a function that throws once, if the key is as it was read', async () => {
+    await world.run(kv.increment('a', 10))
+    const change = vi.fn(withdraw)
+    expect(await outcomes(kv.set('b', '1'), kv.json<number>().update('a', change))).toEqual(['done', 'RangeError'])
+    expect(change).toHaveBeenCalledOnce()
   })
 })
 

@@ -324,7 +324,8 @@ describe('update', () => {
     await expect(world.run(other.json().update('n', () => {}))).rejects.toThrow(/^The new value of "n" cannot be written as JSON: it is undefined/)
     await world.run(kv.set('n', 'five'))
     await expect(world.run(other.json().update('n', () => 1))).rejects.toThrow(InvalidValueError)
-    expect(other.sent.has('txn')).toBe(false)
+    expect((await world.run(kv.read('n'))).row).toMatchObject({ version: 1 })
+    expect(await world.run(kv.getText('n'))).toBe('five')
   })
 })
 
