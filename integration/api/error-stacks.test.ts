@@ -1,3 +1,4 @@
+// @module-tag release
 /** The stack of an error shows the line of the program whose call has failed. */
 import { describe, expect, it } from 'vitest'
 import { ClosedError } from '../../src/index.js'

@@ -1,3 +1,4 @@
+// @module-tag release
 /** The first steps of a new user, as the README and the guides show them. */
 import { once } from 'node:events'
 import { mkdtemp, writeFile } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @module-tag release
 /** A node of `raftmesh start` and what changes around it. */
 import { execFile, spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'

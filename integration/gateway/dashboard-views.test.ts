@@ -62,7 +62,7 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
   ])('$name', ({ name, path, data, none }) => {
     const isList = (url: URL): boolean => url.pathname === `/v1/${path}`
 
-    it('tells loading, failed, current and old apart', async () => {
+    it('tells loading, failed, current and old apart', { tags: 'release' }, async () => {
       const asked = Promise.withResolvers<void>()
       const answer = Promise.withResolvers<void>()
       await page.route(isList, async route => {
@@ -86,7 +86,7 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
       expect(await page.locator(`[data-key="${data}"]`).count()).toBe(1)
     })
 
-    it('is empty only while it knows that', async () => {
+    it('is empty only while it knows that', { tags: 'release' }, async () => {
       await open(name, '/raft/empty')
       await page.getByText(none).waitFor()
       await page.route(isList, refuse)
@@ -95,7 +95,7 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
     })
   })
 
-  it('calls its data old on every page while the node is silent, and recovers after the error page of a proxy', async () => {
+  it('calls its data old on every page while the node is silent, and recovers after the error page of a proxy', { tags: 'release' }, async () => {
     await open('overview')
     await page.getByText('All groups healthy').waitFor()
     const held: Route[] = []
@@ -187,7 +187,7 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
     await cluster.cron.remove('once')
   })
 
-  it('works in ten tabs', async () => {
+  it('works in ten tabs', { tags: 'release' }, async () => {
     const tabs = await Promise.all(Array.from({ length: 10 }, async () => await context.newPage()))
     for (const tab of tabs) await open('keys', NS, tab)
     const last = tabs[9]
@@ -198,7 +198,7 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
     for (const tab of tabs) await tab.getByRole('button', { name: 'from-a-tab' }).waitFor()
   })
 
-  it('keeps the namespace and the filter in the address', async () => {
+  it('keeps the namespace and the filter in the address', { tags: 'release' }, async () => {
     const keys = async (): Promise<string[]> => await page.locator('.keys .key').allTextContents()
     await cluster.set('unfiltered', 'x')
     await page.goto(`${server.url}#keys`)
@@ -217,14 +217,14 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
     expect(await page.getByRole('searchbox').inputValue()).toBe('')
   })
 
-  it('shows no other namespace in the place of one that the node does not serve', async () => {
+  it('shows no other namespace in the place of one that the node does not serve', { tags: 'release' }, async () => {
     await open('locks', '/raft/absent')
     await notice('/raft/absent').waitFor()
     await link('Overview').click()
     await page.getByText('This node serves no namespace /raft/absent').waitFor()
   })
 
-  it('shows the exact interval of a job, and the errors of its runs without a mouse', async () => {
+  it('shows the exact interval of a job, and the errors of its runs without a mouse', { tags: 'release' }, async () => {
     const worker = await cluster.cron.run('report', () => { throw new Error('out of paper') })
     await cluster.cron.trigger('report')
     await open('cron')
@@ -235,7 +235,7 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
     await worker.close()
   })
 
-  it('skips to the content of the same page, and brings a new key into a narrow window', async () => {
+  it('skips to the content of the same page, and brings a new key into a narrow window', { tags: 'release' }, async () => {
     await Promise.all(Array.from({ length: 30 }, async (_, i) => await cluster.set(`many/${i}`, 'x')))
     await page.setViewportSize({ width: 375, height: 500 })
     await open('keys')
@@ -250,7 +250,7 @@ describe.skipIf(!hasBrowser)('the views of the dashboard', () => {
     expect(box).toSatisfy(({ y, height }) => y >= 0 && y + height <= 500)
   })
 
-  it('does not vouch for the groups that it has not checked, and opens any of them', async () => {
+  it('does not vouch for the groups that it has not checked, and opens any of them', { tags: 'release' }, async () => {
     await Promise.all(Array.from({ length: 50 }, async (_, i) => await nodes.all[0].join(`/raft/z${10 + i}`, alone)))
     await open('overview')
     await page.getByText('50 groups healthy, 2 not checked').waitFor()

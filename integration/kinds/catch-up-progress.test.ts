@@ -1,3 +1,4 @@
+// @module-tag release
 /** Checks the status and probes of a new member in each phase of its catch-up. Each phase waits until the test ends it. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @module-tag release
 /** Each ordinary mistake of a new user names its cause. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @module-tag release
 /** A node that stays `joining` says why. It blames the majority only if no peer gives a reason. */
 import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'

@@ -38,7 +38,7 @@ describe.each(KINDS)('replicas of %s', kind => {
     expect(await read).toBe('mail')
   })
 
-  it('are not ready without the option, and say which nodes run without the namespace', async () => {
+  it('are not ready without the option, and say which nodes run without the namespace', { tags: 'release' }, async () => {
     await using replicas = await Replicas.start(kind, PLAIN)
     const advice = /Nodes .*12D3.* and .*12D3.* run without \/raft\/mail.*open \/raft\/mail with optional: true/
     await replicas.all[2].shutdown()
@@ -58,7 +58,7 @@ describe.each(KINDS)('replicas of %s', kind => {
     expect(replicas.all[2].isReady()).toBe(false)
   })
 
-  it('wait for an optional namespace that has a group, also if that is only on disks', async () => {
+  it('wait for an optional namespace that has a group, also if that is only on disks', { tags: 'release' }, async () => {
     await using replicas = await Replicas.start(kind, OPTIONAL)
     await replicas.cluster(0).set('first', 'mail')
     await replicas.roll(PLAIN)
@@ -87,7 +87,7 @@ describe.each(KINDS)('replicas of %s', kind => {
   it.each([
     ['no key', {}, EncryptionKeyError], ['an unset key', { encryptionKey: undefined }, 'encryptionKey is undefined'],
     ['a wrong key', { encryptionKey: randomBytes(32) }, EncryptionKeyError], ['a malformed key', { encryptionKey: 'short' }, EncryptionKeyError]
-  ])('do not get ready after a join of an optional namespace with %s, until it is joined', async (_, key, error) => {
+  ])('do not get ready after a join of an optional namespace with %s, until it is joined', { tags: 'release' }, async (_, key, error) => {
     await using nodes = await Nodes.create()
     await (await nodes.add('createNode', 'old')).join(MAIL, { encryptionKey, ...ALONE })
     const node = await nodes.add(kind, 'new')
@@ -98,7 +98,7 @@ describe.each(KINDS)('replicas of %s', kind => {
     await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)
   })
 
-  it('are not excused before a majority of their bootstrap addresses has answered', async () => {
+  it('are not excused before a majority of their bootstrap addresses has answered', { tags: 'release' }, async () => {
     await using nodes = await Nodes.create()
     const gone = await nodes.add('createNode', 'gone')
     const [address] = gone.addresses()
@@ -113,7 +113,7 @@ describe.each(KINDS)('replicas of %s', kind => {
   })
 })
 
-it.each(KINDS)('%s adds an optional pool, drops it, and adds it again', async kind => {
+it.each(KINDS)('%s adds an optional pool, drops it, and adds it again', { tags: 'release' }, async kind => {
   const pools = new Map<AnyNode, Pool>()
   const withPool: Version = async node => {
     pools.set(node, await node.pool(TENANTS, { encryptionKey, optional: true, directory: { bootstrap: THREE.bootstrap } }))

@@ -1,3 +1,4 @@
+// @module-tag release
 /** Work in the background says why it waits. The cases run at the same time, because each takes over ten seconds. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'

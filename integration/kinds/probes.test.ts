@@ -69,7 +69,7 @@ describe.each(KINDS)('a node of %s', kind => {
     expect(await http.status('/safe-to-stop')).toBe(503)
   })
 
-  it('is not ready from the event that reports the loss of its leader, also while large results keep the application busy', async () => {
+  it('is not ready from the event that reports the loss of its leader, also while large results keep the application busy', { tags: 'release' }, async () => {
     await using nodes = await Nodes.create()
     const [other, node] = [await nodes.add('spawnNode', 'a') as SpawnedNode, await nodes.add(kind, 'b')]
     await (await other.join(NS, ALONE)).set('large', new Uint8Array(100_000))
@@ -86,7 +86,7 @@ describe.each(KINDS)('a node of %s', kind => {
     expect([answers[0], node.isReady()]).toEqual([false, false])
   })
 
-  it('is ready as a relay without a join only if its directory has no group', async () => {
+  it('is ready as a relay without a join only if its directory has no group', { tags: 'release' }, async () => {
     await using nodes = await Nodes.create()
     const signals = async (node: AnyNode): Promise<boolean[]> => [node.isReady(), (await node.safeToStop()).ok]
     const relay = await nodes.add(kind, 'a', { relay: true })
@@ -96,7 +96,7 @@ describe.each(KINDS)('a node of %s', kind => {
     expect(await signals(await nodes.add(kind, 'a', { relay: true, bootstrap: [] }))).toEqual([false, false])
   })
 
-  it('stays alive, but not ready, after the loss of its directory', async () => {
+  it('stays alive, but not ready, after the loss of its directory', { tags: 'release' }, async () => {
     await using nodes = await Nodes.create()
     const node = await nodes.add(kind, 'a')
     await (await node.join(NS, ALONE)).set('a', '1')
@@ -144,7 +144,7 @@ describe('a child with a backlog of upkeep in other namespaces', () => {
   const BACKLOG = 1_000
   const backlogOf = (node: AnyNode): Array<Promise<void>> => Array.from({ length: BACKLOG }, async (_, n) => { await node.raft.dropData(`/raft/gone-${n}`) })
 
-  it.each(['isReady', 'safeToStop'] as const)('serves a call that follows %s without a wait for the backlog', async probe => {
+  it.each(['isReady', 'safeToStop'] as const)('serves a call that follows %s without a wait for the backlog', { tags: 'release' }, async probe => {
     await using nodes = await Nodes.create()
     const node = await nodes.add('spawnNode', 'a')
     const cluster = await node.join(NS, ALONE)
@@ -157,7 +157,7 @@ describe('a child with a backlog of upkeep in other namespaces', () => {
     await Promise.all([answer, ...backlog])
   })
 
-  it('judges safeToStop with a join that waits behind the backlog', async () => {
+  it('judges safeToStop with a join that waits behind the backlog', { tags: 'release' }, async () => {
     await using nodes = await Nodes.create()
     const node = await nodes.add('spawnNode', 'a')
     const first = await node.join(NS, ALONE)
@@ -170,7 +170,7 @@ describe('a child with a backlog of upkeep in other namespaces', () => {
   })
 })
 
-it('a mounted gateway says that a frozen child is neither ready, nor safe to stop, nor the leader', async () => {
+it('a mounted gateway says that a frozen child is neither ready, nor safe to stop, nor the leader', { tags: 'release' }, async () => {
   await using nodes = await Nodes.create()
   const node = await nodes.add('spawnNode', 'a') as SpawnedNode
   await (await node.join(NS, ALONE)).set('a', '1')

@@ -1,3 +1,4 @@
+// @module-tag release
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { DEFAULT_BOOTSTRAP_MS } from '../../src/api/options.js'

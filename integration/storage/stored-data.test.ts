@@ -76,7 +76,10 @@ describe.each(cases)('the fixture "%s" of format %i', (fixture, format) => {
       const cluster = host.clusters[name]
       const { row } = await cluster.read('last')
       expect((await cluster.set('counter', '3', { version: 2 })).revision).toBeGreaterThan(row?.modRevision ?? Infinity)
-      expect(await cluster.config('shop').create('retired', 'back')).toMatchObject({ version: 3 })
+      // After a restore, the lost group may have given out the next versions.
+      const { version } = await cluster.config('shop').create('retired', 'back')
+      if (fixture === 'backup') expect(version).toBeGreaterThan(1e9)
+      else expect(version).toBe(3)
       await expect(async () => await (await cluster.watch({ revision: OLDEST_REVISION - 2 })).next()).rejects.toThrow(raftmesh.CompactedError)
     })
 

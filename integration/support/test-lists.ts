@@ -38,6 +38,7 @@ export const SLOW = [
   'test/release/prove.test.ts',
   'test/simulation/core.test.ts',
   'test/simulation/mutants.test.ts',
+  'test/simulation/nodes/contended-update.test.ts',
   'test/simulation/nodes/costs-beside-others.test.ts',
   'test/simulation/nodes/cut-off.test.ts',
   'test/simulation/nodes/everyday/everyday.test.ts',
@@ -48,6 +49,7 @@ export const SLOW = [
   'test/simulation/nodes/nodes.test.ts',
   'test/simulation/nodes/operator/operator.test.ts',
   'test/simulation/nodes/operator/waiting.test.ts',
+  'test/simulation/nodes/pauses/moves.test.ts',
   'test/simulation/nodes/pauses/needless-moves.test.ts',
   'test/simulation/nodes/pauses/pauses.test.ts',
   'test/simulation/nodes/platform/platform.test.ts',
@@ -95,9 +97,11 @@ export const SLOW = [
   'integration/kinds/blocking-handlers.test.ts',
   'integration/kinds/catch-up-progress.test.ts',
   'integration/kinds/crowded-node.test.ts',
+  'integration/kinds/cut-off.test.ts',
   'integration/kinds/dead-letters.test.ts',
   'integration/kinds/downtime.test.ts',
   'integration/kinds/http-restart.test.ts',
+  'integration/kinds/late-joins.test.ts',
   'integration/kinds/leaked-connections.test.ts',
   'integration/kinds/lost-voter.test.ts',
   'integration/kinds/metrics.test.ts',
@@ -116,6 +120,8 @@ export const SLOW = [
   'integration/kinds/slow-founding.test.ts',
   'integration/kinds/two-groups.test.ts',
   'integration/kinds/unheard-failure.test.ts',
+  'integration/laws/completeness.test.ts',
+  'integration/laws/interfaces.test.ts',
   'integration/membership/changed-membership.test.ts',
   'integration/membership/diskless-hub.test.ts',
   'integration/membership/ended-namespaces.test.ts',
@@ -136,6 +142,7 @@ export const SLOW = [
   'integration/security/unset-and-weak-keys.test.ts',
   'integration/storage/backup-retention.test.ts',
   'integration/storage/copied-states.test.ts',
+  'integration/storage/counted-time.test.ts',
   'integration/storage/data-directory.test.ts',
   'integration/storage/late-snapshots.test.ts',
   'integration/storage/migrate.test.ts',
@@ -159,8 +166,13 @@ export const SLOW = [
 /** These show the main job with real processes, so `npm test` runs them although they take longer. */
 const MAIN_JOB = ['integration/api/quick-start.test.ts', 'integration/faults/short-run.test.ts']
 
+/** It runs all subjects, which may take a minute together. */
+const LAWS = 'integration/laws/laws.test.ts'
+
 /** Returns the time after which `npm test` names a file as too slow, in ms. It is twice the aim, because a busy machine takes that long. */
-export const budgetOf = (file: string): number => 2 * (MAIN_JOB.includes(file) ? 20_000 : file.startsWith('integration/') ? 5_000 : 3_000)
+export function budgetOf (file: string): number {
+  return 2 * (file === LAWS ? 60_000 : MAIN_JOB.includes(file) ? 20_000 : file.startsWith('integration/') ? 5_000 : 3_000)
+}
 
 /** These check a rule for all calls, options or files of a kind, so a change anywhere can break them. */
 const COMPLETENESS = [
@@ -180,14 +192,15 @@ export const RISKS = [
   'membership/running-group.test.ts',
   'membership/claimed-clients.test.ts',
   'membership/recovered-leases.test.ts',
-  'mesh/first-hours.test.ts',
   'mesh/old-hubs.test.ts',
-  'neighbours/worst-rows.test.ts',
-  'overload/open-loop.test.ts',
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',
-  'upgrade.test.ts'
+  'upgrade.test.ts',
+  'upgrade-locks.test.ts'
 ].map(file => `integration/long/${file}`)
+
+/** More such tests, which load the whole machine on purpose. They run one by one, after the others. */
+export const ALONE = ['neighbours/worst-rows.test.ts', 'overload/open-loop.test.ts'].map(file => `integration/long/${file}`)
 
 /** The tests that run a second time, with `spawnNode` in the place of `createNode`. `npm run test:risks` leaves out the long ones. */
 export const SPAWNED = [

@@ -69,7 +69,7 @@ export class QuietReporter extends DefaultReporter {
 
   #nameSkippingFiles (modules: readonly TestModule[]): void {
     for (const module of modules) {
-      const skipped = [...module.children.allTests('skipped')].length
+      const skipped = [...module.children.allTests('skipped')].filter(({ tags }) => !tags.includes('release')).length
       if (skipped > 0) this.log(`${skipped} skipped in ${this.#pathOf(module)}`)
     }
   }
