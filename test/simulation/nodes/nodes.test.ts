@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { ConfigurationHistory } from '../../../src/raft/configuration-history.js'
 import { RaftLog } from '../../../src/raft/log.js'
 import { RaftState } from '../../../src/raft/state.js'
@@ -84,8 +85,8 @@ function loseConfiguration (): void {
   const triangle = new Triangle()
   const { leader, between, cutOff, world } = triangle
   const group = hostOf(leader).group as GroupHandle
-  // Otherwise the next leader adds that record, and its configuration hides the lost one.
-  triangle.until('the group has recorded its machine', () => group.status().committedConfiguration.policy?.includes('built-in') === true)
+  // Otherwise the next leader raises it, and its configuration hides the lost one.
+  triangle.until('the group has the newest command set', () => group.status().committedConfiguration.commandSet === COMMAND_SET)
   triangle.await('the leader commits in its term', async () => await hostOf(leader).cluster.set('k', 'old'))
   for (const other of [between, cutOff]) triangle.cut(leader, other, true)
   const change = group.changeMembers([{ op: 'add-learner', member: (hostOf(cutOff).group as GroupHandle).self }]).catch((error: Error) => error)
