@@ -168,7 +168,7 @@ describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
   it('sends no form while changes are off', async () => {
     await changes(false)
     await page.locator('.editor form').dispatchEvent('submit')
-    await open('permanent')
+    await open('draft')
     expect(sent).toEqual([])
   })
 
