@@ -2114,7 +2114,7 @@ declare module 'raftmesh' {
     readonly from: Date;
     readonly to: Date;
     readonly count: number | undefined;
-    readonly paused?: true;
+    readonly paused?: true | undefined;
   }
   export type SkipReason = 'busy' | 'full' | 'late' | 'missed';
   export interface SnapshotContext {

@@ -299,13 +299,25 @@ export class EventLog {
     if (number === 0 || number % stepOf(retain) !== 0) return
     const { checkpoint } = this.#keys
     const oldest = Math.max(0, number - retain)
-    const { rows: [note] } = await this.#context.kv.scan({ from: checkpoint(0), to: checkpoint(oldest + 1), reverse: true, limit: 1 })
     const done: TxnOperation = { type: 'set', key: checkpoint(number), value: encodeIndex(index) }
-    if (note === undefined) await this.#context.kv.txn({ then: [done] })
-    else {
-      const outdated: TxnOperation = { type: 'deleteRange', from: checkpoint(0), to: checkpoint(oldest + 1), limit: TRIM }
-      await this.#trimThrough(decodeIndex(note.value), undefined, [done, outdated])
+    if (oldest - await this.#trimToCheckpoint(oldest, [done]) < stepOf(retain)) return
+    // In a burst of appends, the checkpoint to trim to is stored only together with this one. The last appender of the burst tries again.
+    const { row } = await this.#context.kv.read(this.#keys.count)
+    if ((row?.version ?? 0) - number < stepOf(retain)) await this.#trimToCheckpoint(oldest, [])
+  }
+
+  /** Trims the log to the last checkpoint up to the number `oldest`, and writes `also`. Returns the number of that checkpoint, or 0. */
+  async #trimToCheckpoint (oldest: number, also: readonly TxnOperation[]): Promise<number> {
+    const [{ kv }, { checkpoint }] = [this.#context, this.#keys]
+    const { rows: [note] } = await kv.scan({ from: checkpoint(0), to: checkpoint(oldest + 1), reverse: true, limit: 1 })
+    if (note === undefined) {
+      if (also.length > 0) await kv.txn({ then: [...also] })
+      return 0
     }
+    const number = numberOfKey(note.key)
+    const outdated: TxnOperation = { type: 'deleteRange', from: checkpoint(0), to: checkpoint(number + 1), limit: TRIM }
+    await this.#trimThrough(decodeIndex(note.value), undefined, [...also, outdated])
+    return number
   }
 
   /** Stores this handle's option if the log has another one. Returns the number of events to keep after the event with this number. */

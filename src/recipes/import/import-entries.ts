@@ -56,7 +56,7 @@ export async function importEntries (
     if (typeof listener !== 'function') throw new InvalidArgumentError(`${name} must be a function, got ${describe(listener)}`)
   }
   const ttls = { count: 0, shortestMs: Infinity }
-  let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: Duration }> = []
+  let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: ImportedEntry['ttl'] }> = []
   let bytes = 0
   let written = 0
   const write = async (): Promise<void> => {

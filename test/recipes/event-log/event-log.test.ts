@@ -159,3 +159,11 @@ describe('event log', () => {
     await expect(log.trim(-1)).rejects.toBeInstanceOf(InvalidArgumentError)
   })
 })
+
+it('keeps to its retention after a burst of appends', async () => {
+  const client = world.client()
+  world.slowness = 0
+  await world.run(Promise.all(Array.from({ length: 200 }, async () => await client.eventLog('burst', { retain: 20 }).append('e'))))
+  expect(kept('burst')).toBeGreaterThanOrEqual(20)
+  expect(kept('burst')).toBeLessThanOrEqual(24)
+})

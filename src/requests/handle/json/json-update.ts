@@ -12,6 +12,7 @@ import { inTurn } from '../../../recipes/shared/call-order.js'
 import type { Encoded, JsonCodec } from './json-codec.js'
 import type { JsonUpdateOptions } from '../../../recipes/json-types.js'
 import type { Row } from '../../../recipes/key-value.js'
+import type { PendingCall } from '../../../recipes/shared/call-order.js'
 import type { RecipeContext } from '../../../recipes/shared/context.js'
 
 const DEFAULT_ATTEMPTS = 50
@@ -48,7 +49,7 @@ export async function updateJson<T> (
     const { value, encode } = await codec.edit(row.value, `The value of ${showKey(key)}`, whatNew, key)
     return await encode(await change(value))
   }
-  using call = context.order.addUpdate(key, signal)
+  using call = addUpdate(context, key, options)
   const compute = async (row: Row | undefined): Promise<Computed<T>> => ({ row, encoded: await call.runProgram(encodeChanged(row)) })
   const read = async (): Promise<Row | undefined> => {
     const askedAt = clock.now()
@@ -111,5 +112,13 @@ export async function updateJson<T> (
   } catch (error) {
     // The errors of requests have the caller's line already, and those of the callback stay as they are.
     throw error === call.signal.reason ? forCaller(error, options) : error
+  }
+}
+
+function addUpdate ({ order }: RecipeContext, key: Uint8Array, options: JsonUpdateOptions): PendingCall {
+  try {
+    return order.addUpdate(key, options.signal)
+  } catch (error) {
+    throw forCaller(error, options)
   }
 }
