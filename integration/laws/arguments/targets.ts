@@ -15,7 +15,7 @@ export const machine = (): StateMachine => ({
   apply: commands => commands.map(() => new Uint8Array()), snapshot: () => Readable.from([]), restore: async () => {}
 })
 
-/** What the calls of a run share. */
+/** The state that all calls of a run share. */
 export class Scene {
   readonly #directory = mkdtempSync(join(tmpdir(), 'raftmesh-arguments-'))
   #names = 0

@@ -5,7 +5,7 @@ import type { Call, Life } from './life.js'
 import type { RunContext, Subscription } from '../../../src/index.js'
 import type { World } from '../support/world.js'
 
-/** What a worker is and does. */
+/** The options of a worker, and the behaviour of its handler. */
 export interface Work {
   readonly name: string
   readonly program: number

@@ -35,7 +35,7 @@ export interface Call {
   isDisturbed: boolean
 }
 
-/** What the program knows of a job, from `add` to `remove`. */
+/** The program's record of a job, from `add` to `remove`. */
 export class Life {
   readonly calls: Call[] = []
   readonly triggers: Array<{ readonly tick: number, readonly whilePaused: boolean }> = []

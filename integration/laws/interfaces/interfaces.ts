@@ -13,7 +13,7 @@ import type { Writable } from 'node:stream'
 
 const SECRET = 'the secret of the gateway and the operator in this test'
 
-/** What a command has printed. `isOk` is false if it has failed, or has lost output. */
+/** The output of a command. `isOk` is false if it has failed, or has lost output. */
 export interface Ran { readonly isOk: boolean, readonly out: Buffer, readonly err: string }
 
 const raftmesh = await loadRaftmesh()

@@ -10,7 +10,7 @@ export const HOUR = 3_600_000
 /** A value that was written. `ttl` is in ms, and at least an hour. */
 export interface Written { readonly value: Buffer, readonly ttl?: number | undefined }
 
-/** What a run has written into its namespace. */
+/** Records the writes of a run to its namespace. */
 export class Ledger {
   /** By the key in hex, which sorts as the bytes do. */
   readonly keys = new Map<string, Written>()

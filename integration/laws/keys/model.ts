@@ -1,4 +1,4 @@
-/** What the manual says that the operations of keys do, on a map. */
+/** Models the operations of keys on a map, as the manual describes them. */
 import type { Comparison, Condition, KeyRange, Txn, TxnOperation } from '../../../src/index.js'
 
 /** The times between which a key ends: its ttl after the call began, and after it has returned. */

@@ -12,7 +12,7 @@ export interface Entry {
   readonly writes: number
 }
 
-/** What one group has acknowledged. */
+/** One of the two groups, with the writes that it has acknowledged. */
 export class Side {
   readonly keys = new Map<string, Entry>()
   readonly configs = new Map<string, string>()

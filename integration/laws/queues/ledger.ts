@@ -6,7 +6,7 @@ export const SLACK = 700
 /** A duration that no run reaches. */
 export const HOUR = 3_600_000
 
-/** What the program knows of an item that a push has accepted. */
+/** The program's record of an item that a push has accepted. */
 export interface Item {
   readonly sequence: number
   readonly value: string

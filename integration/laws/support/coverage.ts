@@ -15,7 +15,7 @@ interface Method {
   readonly options: Set<string>
 }
 
-/** What the sources of one subject name. */
+/** The methods and the fields that the sources of one subject use. */
 interface Named {
   readonly methods: Set<ts.Node>
   readonly fields: Set<string>

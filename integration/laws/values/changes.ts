@@ -2,7 +2,7 @@
 import { drawValue, shapeOf, UNKNOWN, variantOf } from './shapes.js'
 import type { Dice, ObjectShape, Shape, Value } from './shapes.js'
 
-/** What a change has done, as far as it may be refused for that. */
+/** The actions of a change for which the update may be refused. */
 export interface Notes {
   /** It has given a number that each read multiplies, or has built an object anew that has hidden fields somewhere inside. */
   mayRefuse: boolean

@@ -18,7 +18,7 @@ const calls = fc.record({
   keys: fc.tuple(names, names),
   n: fc.integer({ min: 1, max: 99 }),
   hasTtl: fc.boolean(),
-  /** Of the function of an update, or else of the check. */
+  /** Time that an update's function takes, in ms. For other writes, it is the time of the schema's check. */
   ms: delays
 })
 type Call = typeof calls extends fc.Arbitrary<infer T> ? T : never

@@ -97,7 +97,7 @@ export const shapeOf = (field: Field): Shape => field === 'randomId' ? 'text' : 
 const withoutRepeats = (all: string[]): string[] => [...new Set(all)]
 const toDate = (text: string): Date => new Date(text)
 
-/** What a schema takes from outside. A fixed one lets a law compute what a read must give. */
+/** The ids and times that a schema takes from outside. With fixed ones, a law can compute the result of a read. */
 export interface Sources { readonly id: () => string, readonly now: () => string, readonly due: Date }
 
 /** The default of a field. An object would have defaults of its own, which zod does not fill in. */

@@ -1,4 +1,4 @@
-/** What the laws cannot see or rarely draw: the stored form, the clients of 0.8.0, and a worker that cannot hear. */
+/** Tests the cases that the laws cannot see or rarely draw: the stored form, the clients of 0.8.0, and a worker that cannot hear. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeKvCommand } from '../../../src/kv/index.js'
 import { jobKey, progressKey } from '../../../src/recipes/cron/rows.js'
