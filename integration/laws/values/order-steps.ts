@@ -67,16 +67,26 @@ async function stateOf (handle: Handle, prefix: string): Promise<State> {
 }
 
 const burst = step('burst', fc.record({
-  all: fc.array(calls, { minLength: 2, maxLength: 10 }), isLocked: fc.boolean()
-}), async (ledger: Ledger, world, { all, isLocked }) => {
+  all: fc.array(calls, { minLength: 2, maxLength: 10 }), isLocked: fc.boolean(), inside: fc.constantFrom(0, 0, 1, 2, Infinity)
+}), async (ledger: Ledger, world, { all, isLocked, inside }) => {
   const [handle, prefix] = [world.handle(), `${ledger.newName()}/`]
   const lock = isLocked ? await handle.lock(prefix) : undefined
+  // The first calls are made in the function of an update, which does not wait for them.
+  const begin = (calls: readonly Call[]): Promise<Array<PromiseSettledResult<unknown>>> =>
+    Promise.allSettled(calls.map(call => start(handle, prefix, call)))
+  let inner = begin([])
+  if (inside > 0) {
+    await handle.json<number>().update(ledger.newName(), () => {
+      inner = begin(all.slice(0, inside))
+      return 1
+    })
+  }
+  const started = Promise.all([inner, begin(all.slice(inside))]).then(ends => ends.flat())
   const nextHolder = lock && world.handle(1).lock(prefix).then(async held => {
     const seen = await stateOf(world.handle(1), prefix)
     await held.release()
     return seen
   })
-  const started = Promise.allSettled(all.map(call => start(handle, prefix, call)))
   const [ends, seen] = await Promise.all([started, nextHolder, lock?.release()])
   const hangs = all.some(({ ms }) => ms === HANGS_MS)
   // A refused call must not write later.

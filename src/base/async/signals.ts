@@ -97,7 +97,7 @@ export function whenAborted (signal: AbortSignal | undefined, listener: () => vo
   return () => { if (all.delete(listener) && all.size === 0) signal.removeEventListener('abort', all) }
 }
 
-/** Settles as a promise does, or rejects with the signal's reason if it aborts first. The work behind the promise goes on. */
+/** Like `raceSignal`, for signals that thousands of calls may share: see {@link whenAborted}. */
 export function unlessAborted<T> (promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   return new Promise((resolve, reject) => {
     promise.then(resolve, reject).finally(whenAborted(signal, () => { reject(signal?.reason) }))

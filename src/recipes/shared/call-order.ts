@@ -31,65 +31,41 @@ export interface OrderedCall<Input, Result> {
 /** Sorts after each `byteString`, so that no range of keys has a name. */
 const NAMES = '\u0100'
 
-/** Marks the calls that are part of another one, such as those in the function of an update. They wait for nothing. */
-const enclosing = new AsyncLocalStorage<{ isRunning: boolean }>()
+/**
+ * The steps of one call, such as the function of an update. The calls that they make have an order of their own for each handle, because
+ * the enclosing call is ahead of them, and waits for them.
+ */
+interface Scope { isRunning: boolean, lines?: Map<CallOrder, Line> }
 
-const isNested = (): boolean => enclosing.getStore()?.isRunning === true
+const scopes = new AsyncLocalStorage<Scope>()
 
-/** Runs the steps of a call whose turn has come. */
+function runningScope (): Scope | undefined {
+  const scope = scopes.getStore()
+  return scope?.isRunning === true ? scope : undefined
+}
+
+/** Runs the steps of a call whose turn has come. The calls that they have not awaited then join the order outside. */
 export async function inTurn<T> (steps: () => Promise<T>): Promise<T> {
-  const scope = { isRunning: true }
+  const scope: Scope = { isRunning: true }
   try {
-    return await enclosing.run(scope, steps)
+    return await scopes.run(scope, steps)
   } finally {
     scope.isRunning = false
+    for (const [order, line] of scope.lines ?? []) order.adopt(line)
   }
 }
 
 interface Range { readonly from: string, readonly to: string }
 interface Footprint { readonly keys: readonly string[], readonly ranges: readonly Range[] }
+interface Place extends Footprint { readonly position: number }
 
-export class CallOrder {
-  /** The calls that have not ended, and the ended ones that follow such a call. */
-  readonly #calls = new Map<PendingCall, Footprint & { readonly position: number }>()
+/** The calls of one scope that have not ended, and the ended ones that follow such a call. */
+class Line {
+  readonly places = new Map<PendingCall, Place>()
   readonly #lastOf = new Map<string, PendingCall>()
   readonly #rangesOf = new Map<PendingCall, readonly Range[]>()
-  #position = 0
 
-  constructor (private readonly context: OrderContext) {}
-
-  /** Whether a write can leave at once, whatever its keys. */
-  get isFree (): boolean { return this.#calls.size === 0 || isNested() }
-
-  /** Grows with each call that leaves late. */
-  get position (): number { return this.#position }
-
-  /** Sends a write when its input is ready, and the earlier writes of its targets have left. If that is so now, it waits for nothing. */
-  send<Input, Result> (input: Input | Promise<Input>, write: OrderedCall<Input, Result>): Promise<Result> {
-    if (!isPromise(input) && this.isFree) return write.send(input)
-    // The call may be refused before it looks at its input.
-    if (isPromise(input)) input.catch(() => {})
-    const footprint = footprintOf(write.targets())
-    const earlier = this.#earlier(footprint)
-    if (!isPromise(input) && earlier.size === 0) return write.send(input)
-    return sendInTurn(this.#add(footprint, earlier, write.signal), input, write)
-  }
-
-  /** Adds an update. Later writes of its key wait until the result is disposed. */
-  addUpdate (key: Uint8Array, signal: AbortSignal | undefined): PendingCall {
-    const footprint = footprintOf([key])
-    return Object.assign(this.#add(footprint, this.#earlier(footprint), signal), { isUpdate: true })
-  }
-
-  /** Calls `run` when the writes that were called since `position` have left or were refused, even if `signal` has ended the wait. */
-  afterCallsSince (position: number, run: () => Promise<void>, signal: AbortSignal | undefined): Promise<void> {
-    const earlier = new Set(this.#calls.entries().filter(([, call]) => call.position >= position).map(([call]) => call))
-    if (earlier.size === 0) return run()
-    const call = new PendingCall(this.context, earlier, [], () => {})
-    return raceSignal(sendInTurn(call, undefined, { signal: undefined, send: async () => {} }).then(run), signal)
-  }
-
-  #earlier ({ keys, ranges }: Footprint): Set<PendingCall> {
+  earlier ({ keys, ranges }: Footprint): Set<PendingCall> {
     const found = new Set(keys.flatMap(key => this.#lastOf.get(key) ?? []))
     const covers = (all: readonly Range[], key: string): boolean => all.some(({ from, to }) => from <= key && key < to)
     if (ranges.length > 0) for (const [key, call] of this.#lastOf) if (covers(ranges, key)) found.add(call)
@@ -100,18 +76,75 @@ export class CallOrder {
     return found
   }
 
+  add (context: OrderContext, place: Place, earlier: Set<PendingCall>, signals: ReadonlyArray<AbortSignal | undefined>): PendingCall {
+    const call: PendingCall = new PendingCall(context, earlier, signals, () => {
+      this.places.delete(call)
+      this.#rangesOf.delete(call)
+      for (const key of place.keys) if (this.#lastOf.get(key) === call) this.#lastOf.delete(key)
+    })
+    this.places.set(call, place)
+    if (place.ranges.length > 0) this.#rangesOf.set(call, place.ranges)
+    for (const key of place.keys) this.#lastOf.set(key, call)
+    return call
+  }
+}
+
+export class CallOrder {
+  readonly #outermost = new Line()
+  #position = 0
+
+  constructor (private readonly context: OrderContext) {}
+
+  /** Whether a write can leave at once, whatever its keys. */
+  get isFree (): boolean {
+    if (this.#position === 0) return true
+    const scope = runningScope()
+    return ((scope === undefined ? this.#outermost : scope.lines?.get(this))?.places.size ?? 0) === 0
+  }
+
+  /** Grows with each call that leaves late. */
+  get position (): number { return this.#position }
+
+  /** Sends a write when its input is ready, and the earlier writes of its targets have left. If that is so now, it waits for nothing. */
+  send<Input, Result> (input: Input | Promise<Input>, write: OrderedCall<Input, Result>): Promise<Result> {
+    if (!isPromise(input) && this.isFree) return write.send(input)
+    // The call may be refused before it looks at its input.
+    if (isPromise(input)) input.catch(() => {})
+    const footprint = footprintOf(write.targets())
+    const earlier = this.#line.earlier(footprint)
+    if (!isPromise(input) && earlier.size === 0) return write.send(input)
+    return sendInTurn(this.#add(footprint, earlier, write.signal), input, write)
+  }
+
+  /** Adds an update. Later writes of its key wait until the result is disposed. */
+  addUpdate (key: Uint8Array, signal: AbortSignal | undefined): PendingCall {
+    const footprint = footprintOf([key])
+    return Object.assign(this.#add(footprint, this.#line.earlier(footprint), signal), { isUpdate: true })
+  }
+
+  /** Calls `run` when the writes that were called since `position` have left or were refused, even if `signal` has ended the wait. */
+  afterCallsSince (position: number, run: () => Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+    const earlier = new Set(this.#line.places.entries().filter(([, place]) => place.position >= position).map(([call]) => call))
+    if (earlier.size === 0) return run()
+    const call = new PendingCall(this.context, earlier, [], () => {})
+    return raceSignal(sendInTurn(call, undefined, { signal: undefined, send: async () => {} }).then(run), signal)
+  }
+
+  /** Makes later calls wait for those of a scope that has ended. Each gets a place that stays as long as the call does. */
+  adopt (inner: Line): void {
+    const line = this.#line
+    for (const [call, place] of inner.places) line.add(this.context, place, line.earlier(place).add(call), []).end()
+  }
+
+  get #line (): Line {
+    const scope = runningScope()
+    return scope === undefined ? this.#outermost : (scope.lines ??= new Map()).getOrInsertComputed(this, () => new Line())
+  }
+
   #add (footprint: Footprint, earlier: Set<PendingCall>, signal: AbortSignal | undefined): PendingCall {
     signal?.throwIfAborted()
     this.context.signal.throwIfAborted()
-    const call: PendingCall = new PendingCall(this.context, earlier, [signal, this.context.signal], () => {
-      this.#calls.delete(call)
-      this.#rangesOf.delete(call)
-      for (const key of footprint.keys) if (this.#lastOf.get(key) === call) this.#lastOf.delete(key)
-    })
-    this.#calls.set(call, { ...footprint, position: this.#position++ })
-    if (footprint.ranges.length > 0) this.#rangesOf.set(call, footprint.ranges)
-    for (const key of footprint.keys) this.#lastOf.set(key, call)
-    return call
+    return this.#line.add(this.context, { ...footprint, position: this.#position++ }, earlier, [signal, this.context.signal])
   }
 }
 
@@ -151,7 +184,6 @@ export class PendingCall implements Disposable {
   readonly calledAt: number
   readonly #later: PendingCall[] = []
   readonly #refusal = new AbortController()
-  readonly #isNested = isNested()
   readonly #unlisten: ReadonlyArray<() => void>
   #start: (() => void) | undefined
   #timer: Timer | undefined
@@ -174,7 +206,7 @@ export class PendingCall implements Disposable {
   /** Calls `start` in the same step in which the last earlier call ends, so that no new write can pass this one. */
   async whenFirst<T> (start: () => Promise<T>): Promise<T> {
     this.signal.throwIfAborted()
-    if (this.earlier.size === 0 || this.#isNested) return await start()
+    if (this.earlier.size === 0) return await start()
     return await new Promise((resolve, reject) => {
       const unlisten = whenAborted(this.signal, () => { reject(this.signal.reason) })
       this.#start = () => {
@@ -186,7 +218,7 @@ export class PendingCall implements Disposable {
 
   /** Refuses the earlier updates and checks that are left after one timeout. Updates set no such limit, so that a burst of them ends. */
   limitWait (): void {
-    if (this.earlier.size === 0 || this.#isNested) return
+    if (this.earlier.size === 0) return
     this.#timer = this.context.clock.setTimer(this.context.requestMs, () => {
       const all = new Set(this.earlier)
       for (const call of all) for (const other of call.earlier) all.add(other)
@@ -216,7 +248,7 @@ export class PendingCall implements Disposable {
   * waiting (): Generator<PendingCall, undefined> {
     const all = new Set(this.#later)
     for (const call of all) {
-      if (!call.#hasEnded && !call.#isNested) yield call
+      if (!call.#hasEnded) yield call
       for (const other of call.#later) all.add(other)
     }
   }

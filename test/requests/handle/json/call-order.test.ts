@@ -107,7 +107,18 @@ describe('the release of a lock', () => {
     expect([await outcomes(...calls), await world.run(seen)]).toEqual([['done', 'AbortError'], '1'])
   })
 
-  it('waits for nothing inside the function of an update', async () => {
+  it('waits inside the function of an update for the writes that were made there', async () => {
+    let seen: Promise<string | undefined> | undefined
+    await world.run(kv.json().update('a', async () => {
+      await using _ = await kv.lock('l')
+      void kv.json().update('b', after(1_000, 1))
+      seen = world.client().lock('l').then(async () => await kv.getText('b'))
+      return 0
+    }))
+    expect(await world.run(seen!)).toBe('1')
+  })
+
+  it('waits inside the function of an update for no call outside', async () => {
     const locked = async (): Promise<number> => {
       await using lock = await kv.lock('l')
       return await after(100, lock.token)()
