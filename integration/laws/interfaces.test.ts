@@ -5,10 +5,10 @@ import { FILE_STEPS } from './interfaces/files.js'
 import { Interfaces } from './interfaces/interfaces.js'
 import { KEY_STEPS } from './interfaces/keys.js'
 import { Ledger } from './interfaces/ledger.js'
+import { sequencesOf } from './support/steps.js'
 
 /** `LAW_SEEDS=100` runs more. */
 const SEEDS = Array.from({ length: Number(process.env['LAW_SEEDS'] ?? 4) }, (_, i) => i + 1)
-const sequences = fc.commands([...KEY_STEPS, ...FILE_STEPS], { maxCommands: 40, size: 'max', disableReplayLog: true })
 
 let all: Interfaces
 
@@ -16,7 +16,7 @@ beforeAll(async () => { all = await Interfaces.start() })
 afterAll(async () => { await all[Symbol.asyncDispose]() })
 
 test.for(SEEDS)('the laws hold for the interfaces with seed %i', async seed => {
-  await fc.assert(fc.asyncProperty(sequences, async steps => {
+  await fc.assert(fc.asyncProperty(await sequencesOf([...KEY_STEPS, ...FILE_STEPS], seed, 40), async steps => {
     await using cluster = await all.found()
     const ledger = new Ledger(cluster)
     await fc.asyncModelRun(() => ({ model: ledger, real: all }), steps)

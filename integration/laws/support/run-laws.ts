@@ -6,6 +6,7 @@ import * as fc from 'fast-check'
 import { loadRaftmesh } from '../../support/mesh/checkout.js'
 import { DAY, TestClock } from '../../support/mesh/clock.js'
 import { Violation } from './laws.js'
+import { sequencesOf } from './steps.js'
 import { WAYS, World } from './world.js'
 import type { Step } from './steps.js'
 import type { Layout, Way } from './world.js'
@@ -50,11 +51,11 @@ export async function runLaws<Ledger extends object, Setting> (subject: Subject<
   process.setMaxListeners(0)
   const clock = new TestClock()
   const raftmesh = await loadRaftmesh()
-  const sequences = fc.commands(subject.steps, { maxCommands: subject.maxSteps ?? 60, size: 'max', disableReplayLog: true })
 
   let failed = 0
   for (let seed = first; seed < first + count; seed++) {
     const way = values.way as Way | undefined ?? WAYS[seed % WAYS.length]
+    const sequences = await sequencesOf(subject.steps, seed, subject.maxSteps ?? 60)
     const property = fc.asyncProperty(subject.setting, sequences, async (setting, steps) => {
       await using world = new World({ raftmesh, clock, way, directory: mkdtempSync(join(directory, 'run-')), ...subject.layout?.(setting) })
       await play(subject, world, setting, steps)

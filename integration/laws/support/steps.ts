@@ -27,3 +27,16 @@ export function often<T> (times: number, ...steps: T[]): T[] { return Array.from
 export function someOf<T> (options: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<Partial<T>> {
   return fc.record(options, { requiredKeys: [], noNullPrototype: true }) as fc.Arbitrary<Partial<T>>
 }
+
+/**
+ * Returns the sequences for a seed. An even seed leaves out half of the kinds of steps. The others then meet more often, and a fault in one
+ * kind does not hide the faults of the rest.
+ */
+export async function sequencesOf<Ledger extends object, Real> (
+  steps: ReadonlyArray<fc.Arbitrary<fc.AsyncCommand<Ledger, Real>>>, seed: number, maxCommands: number
+): Promise<fc.Arbitrary<Iterable<fc.AsyncCommand<Ledger, Real>>>> {
+  const kinds = [...new Set(steps)]
+  const half = Math.ceil(kinds.length / 2)
+  const [kept] = seed % 2 === 1 ? [kinds] : await fc.sample(fc.subarray(kinds, { minLength: half, maxLength: half }), { seed, numRuns: 1 })
+  return fc.commands(steps.filter(step => kept.includes(step)), { maxCommands, size: 'max', disableReplayLog: true })
+}
