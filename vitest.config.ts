@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
 import { packageAlias as alias } from './integration/support/package-alias.js'
 import { ALONE, budgetOf, RISKS, SLOW, SPAWNED } from './integration/support/test-lists.js'
+import { LongFilesFirst } from './test/support/long-files-first.js'
 import { QuietReporter } from './test/support/quiet-reporter.js'
 
 const missing = [...SLOW, ...RISKS, ...ALONE, ...SPAWNED].find(file => !existsSync(new URL(file, import.meta.url)))
@@ -38,6 +39,7 @@ export default defineConfig(({ mode }) => ({
       ? { reporters: [new QuietReporter(mode === 'quick' ? budgetOf : undefined)], tagsFilter: ['!release'] }
       : {},
     tags,
+    sequence: { sequencer: LongFilesFirst },
     projects: [
       {
         // No real network, clock or disk (storage tests use a temporary directory). The files share their modules: loading them anew for each file
@@ -81,7 +83,7 @@ export default defineConfig(({ mode }) => ({
       {
         test: {
           ...long, ...sideBySide(mode), name: 'spawned', include: SPAWNED, exclude: mode === 'slow' ? ['integration/long/**'] : [],
-          setupFiles: ['integration/support/spawn-instead.ts', ...SETUP], testTimeout: 180_000
+          setupFiles: ['integration/support/spawn-instead.ts', ...SETUP], testTimeout: 180_000, isolate: mode !== 'slow'
         }
       }
     ]

@@ -169,6 +169,9 @@ const MAIN_JOB = ['integration/api/quick-start.test.ts', 'integration/faults/sho
 /** It runs all subjects, which may take a minute together. */
 const LAWS = 'integration/laws/laws.test.ts'
 
+/** The files of `npm test` that are small and take long. */
+export const FIRST = [LAWS, ...MAIN_JOB]
+
 /** Returns the time after which `npm test` names a file as too slow, in ms. It is twice the aim, because a busy machine takes that long. */
 export function budgetOf (file: string): number {
   return 2 * (file === LAWS ? 60_000 : MAIN_JOB.includes(file) ? 20_000 : file.startsWith('integration/') ? 5_000 : 3_000)
