@@ -6,6 +6,7 @@ import { dialectError } from '../../src/recipes/cron/dialects.js'
 import { ticksOf } from '../../src/recipes/cron/schedule.js'
 import { importEntries } from '../../src/recipes/import/import-entries.js'
 import { parseEntries } from '../../src/recipes/import/parse-entries.js'
+import { isDoubtfulDate } from '../../src/recipes/shared/doubtful-dates.js'
 import { World } from './support/world.js'
 import type { Schedule } from '../../src/recipes/cron/types.js'
 import type { SimClient } from './support/client.js'
@@ -132,6 +133,12 @@ it('a date in ms is taken, also if it has passed', async () => {
     await world.run(client.queue('q').push('v', { at }))
     await world.run(client.cron.add({ name: `j${at}`, schedule: { at }, delivery }))
   }
+})
+
+it('a duration is no date, unless the clock is in 1970', async () => {
+  await expect(world.run(client.queue('q').push('v', { at: 600_000 }))).rejects.toThrow('looks like a duration')
+  await expect(world.run(client.cron.add({ name: 'j', schedule: { at: 600_000 }, delivery }))).rejects.toThrow('looks like a duration')
+  expect(isDoubtfulDate(600_000, 5_000)).toBe(false)
 })
 
 describe('an import', () => {

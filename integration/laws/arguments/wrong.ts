@@ -34,6 +34,7 @@ export function otherMeanings (path: string, forms: readonly Form[]): Wrong[] {
   const names = forms.map(nameOf)
   return Object.entries({
     ...names.includes('Duration') && { 'a date in ms': () => Date.now() + TEN_MINUTES, 'a date in ms as text': () => String(Date.now()) },
+    ...names.includes('Date') && names.includes('number') && /^(?!Backups|Pool).*\.at$/.test(path) && { 'a duration': () => TEN_MINUTES },
     // A count or an age: a number with a sign or an exponent does not say which.
     ...path.endsWith('keep') && names.includes('number') && { 'a number with a sign': () => '+30', 'an exponent': () => '3e1' }
   })

@@ -3,7 +3,7 @@ import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../e
 import { checkBoolean, checkDuration, checkOptions, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
 import { looksLikeDate, parseNumber } from '../../base/values.js'
-import { isUnixSeconds } from '../shared/unix-seconds.js'
+import { isUnixSeconds } from '../shared/doubtful-dates.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyValue, Row, Value } from '../key-value.js'

@@ -2,7 +2,7 @@ import { isDate } from '../../base/realms.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkOptions, describe, viewBytes } from '../../base/arguments.js'
 import { checkName, encodeText } from '../shared/names.js'
-import { isUnixSeconds, unixSecondsError } from '../shared/unix-seconds.js'
+import { doubtfulDateError, isDoubtfulDate } from '../shared/doubtful-dates.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../../kv/commands/queue-codec.js'
 import { MAX_QUEUE_ID } from '../../kv/rules/queue-rows.js'
 import { toAckResult } from './queue-results.js'
@@ -81,6 +81,6 @@ function checkDate (at: unknown, clock: Pick<Clock, 'wall'>): number {
     throw new InvalidArgumentError(`at must be a valid Date or a number of ms since 1970, got ${describe(at)}`)
   }
   if (time - clock.wall() > MAX_QUEUE_DELAY) throw new InvalidArgumentError(`at is more than 10 years ahead: ${time} ms since 1970`)
-  if (isUnixSeconds(at)) throw unixSecondsError(at, 'an item')
+  if (isDoubtfulDate(at, clock.wall())) throw doubtfulDateError(at, 'an item')
   return Math.max(1, Math.ceil(time))
 }
