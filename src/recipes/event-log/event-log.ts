@@ -1,6 +1,7 @@
 import { CompactedError, InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkOptions, checkSignal, toBytes } from '../../base/arguments.js'
+import { addCheckpoint } from './event-log-checkpoints.js'
 import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-rows.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { Listening } from './event-log-listening.js'
@@ -11,6 +12,7 @@ import { handleWatchError, lacksRoom, retryTransient } from '../shared/waiting.j
 import { LinkedSignal } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
 import { scanRows } from '../shared/follow-rows.js'
+import type { Checkpoints } from './event-log-checkpoints.js'
 import type { EventLogKeys } from './event-log-rows.js'
 import type { Comparison, ReadOptions, Row, TxnOperation, Value, WriteOptions } from '../key-value.js'
 import type { JumpList } from '../shared/positions.js'
@@ -297,27 +299,19 @@ export class EventLog {
    */
   async #retainNewest (number: number, index: number, retain: number): Promise<void> {
     if (number === 0 || number % stepOf(retain) !== 0) return
-    const { checkpoint } = this.#keys
-    const oldest = Math.max(0, number - retain)
-    const done: TxnOperation = { type: 'set', key: checkpoint(number), value: encodeIndex(index) }
-    if (oldest - await this.#trimToCheckpoint(oldest, [done]) < stepOf(retain)) return
-    // In a burst of appends, the checkpoint to trim to is stored only together with this one. The last appender of the burst tries again.
-    const { row } = await this.#context.kv.read(this.#keys.count)
-    if ((row?.version ?? 0) - number < stepOf(retain)) await this.#trimToCheckpoint(oldest, [])
+    await addCheckpoint(this.#context, this.name, [number, index], async all => { await this.#storeAndTrim(all, retain) })
   }
 
-  /** Trims the log to the last checkpoint up to the number `oldest`, and writes `also`. Returns the number of that checkpoint, or 0. */
-  async #trimToCheckpoint (oldest: number, also: readonly TxnOperation[]): Promise<number> {
+  async #storeAndTrim (checkpoints: Checkpoints, retain: number): Promise<void> {
     const [{ kv }, { checkpoint }] = [this.#context, this.#keys]
-    const { rows: [note] } = await kv.scan({ from: checkpoint(0), to: checkpoint(oldest + 1), reverse: true, limit: 1 })
-    if (note === undefined) {
-      if (also.length > 0) await kv.txn({ then: [...also] })
-      return 0
-    }
-    const number = numberOfKey(note.key)
-    const outdated: TxnOperation = { type: 'deleteRange', from: checkpoint(0), to: checkpoint(number + 1), limit: TRIM }
-    await this.#trimThrough(decodeIndex(note.value), undefined, [...also, outdated])
-    return number
+    const all = [...checkpoints].sort(([a], [b]) => a - b)
+    const oldest = Math.max(0, all[all.length - 1][0] - retain)
+    const puts = all.filter(([number]) => number > oldest)
+      .map(([number, index]): TxnOperation => ({ type: 'set', key: checkpoint(number), value: encodeIndex(index) }))
+    const { rows } = await kv.scan({ from: checkpoint(0), to: checkpoint(oldest + 1), reverse: true, limit: 1 })
+    const through = Math.max(decodeIndex(rows.at(0)?.value), all.findLast(([number]) => number <= oldest)?.[1] ?? 0)
+    const outdated: TxnOperation = { type: 'deleteRange', from: checkpoint(0), to: checkpoint(oldest + 1), limit: TRIM }
+    await (through === 0 ? kv.txn({ then: puts }) : this.#trimThrough(through, undefined, [...puts, outdated]))
   }
 
   /** Stores this handle's option if the log has another one. Returns the number of events to keep after the event with this number. */

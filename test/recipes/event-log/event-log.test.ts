@@ -160,9 +160,9 @@ describe('event log', () => {
   })
 })
 
-it('keeps to its retention after a burst of appends', async () => {
+it.for([0, 50])('keeps to its retention after a burst of appends, with delays of up to %i ms', async slowness => {
   const client = world.client()
-  world.slowness = 0
+  world.slowness = slowness
   await world.run(Promise.all(Array.from({ length: 200 }, async () => await client.eventLog('burst', { retain: 20 }).append('e'))))
   expect(kept('burst')).toBeGreaterThanOrEqual(20)
   expect(kept('burst')).toBeLessThanOrEqual(24)
