@@ -35,7 +35,10 @@ const NAMES = '\u0100'
  * The steps of one call, such as the function of an update. The calls that they make have an order of their own for each handle, because
  * the enclosing call is ahead of them, and waits for them.
  */
-interface Scope { isRunning: boolean, lines?: Map<CallOrder, Line> }
+interface Scope { isRunning: boolean, readonly held: readonly Held[], lines?: Map<CallOrder, Line> }
+
+/** The key of an update whose function runs. A write of that key in the function gets its place behind the update, in `line`. */
+interface Held { readonly order: CallOrder, readonly key: string, readonly line: Line }
 
 const scopes = new AsyncLocalStorage<Scope>()
 
@@ -44,9 +47,12 @@ function runningScope (): Scope | undefined {
   return scope?.isRunning === true ? scope : undefined
 }
 
-/** Runs the steps of a call whose turn has come. The calls that they have not awaited then join the order outside. */
-export async function inTurn<T> (steps: () => Promise<T>): Promise<T> {
-  const scope: Scope = { isRunning: true }
+/**
+ * Runs the steps of a call whose turn has come, or the function of `update`. The calls that they have not awaited then join the order
+ * outside.
+ */
+export async function inTurn<T> (steps: () => Promise<T>, update?: PendingCall): Promise<T> {
+  const scope: Scope = { isRunning: true, held: update?.held ?? [] }
   try {
     return await scopes.run(scope, steps)
   } finally {
@@ -59,6 +65,8 @@ interface Range { readonly from: string, readonly to: string }
 interface Footprint { readonly keys: readonly string[], readonly ranges: readonly Range[] }
 interface Place extends Footprint { readonly position: number }
 
+const covers = (all: readonly Range[], key: string): boolean => all.some(({ from, to }) => from <= key && key < to)
+
 /** The calls of one scope that have not ended, and the ended ones that follow such a call. */
 class Line {
   readonly places = new Map<PendingCall, Place>()
@@ -67,7 +75,6 @@ class Line {
 
   earlier ({ keys, ranges }: Footprint): Set<PendingCall> {
     const found = new Set(keys.flatMap(key => this.#lastOf.get(key) ?? []))
-    const covers = (all: readonly Range[], key: string): boolean => all.some(({ from, to }) => from <= key && key < to)
     if (ranges.length > 0) for (const [key, call] of this.#lastOf) if (covers(ranges, key)) found.add(call)
     for (const [call, others] of this.#rangesOf) {
       const overlaps = ranges.some(one => others.some(other => one.from < other.to && other.from < one.to))
@@ -99,7 +106,8 @@ export class CallOrder {
   get isFree (): boolean {
     if (this.#position === 0) return true
     const scope = runningScope()
-    return ((scope === undefined ? this.#outermost : scope.lines?.get(this))?.places.size ?? 0) === 0
+    if (scope === undefined) return this.#outermost.places.size === 0
+    return scope.held.length === 0 && (scope.lines?.get(this)?.places.size ?? 0) === 0
   }
 
   /** Grows with each call that leaves late. */
@@ -111,15 +119,18 @@ export class CallOrder {
     // The call may be refused before it looks at its input.
     if (isPromise(input)) input.catch(() => {})
     const footprint = footprintOf(write.targets())
-    const earlier = this.#line.earlier(footprint)
+    const line = this.#lineFor(footprint)
+    const earlier = line.earlier(footprint)
     if (!isPromise(input) && earlier.size === 0) return write.send(input)
-    return sendInTurn(this.#add(footprint, earlier, write.signal), input, write)
+    return sendInTurn(this.#add(line, footprint, earlier, write.signal), input, write)
   }
 
   /** Adds an update. Later writes of its key wait until the result is disposed. */
   addUpdate (key: Uint8Array, signal: AbortSignal | undefined): PendingCall {
     const footprint = footprintOf([key])
-    return Object.assign(this.#add(footprint, this.#line.earlier(footprint), signal), { isUpdate: true })
+    const line = this.#lineFor(footprint)
+    const held = [...runningScope()?.held ?? [], { order: this, key: footprint.keys[0], line }]
+    return Object.assign(this.#add(line, footprint, line.earlier(footprint), signal), { held })
   }
 
   /** Calls `run` when the writes that were called since `position` have left or were refused, even if `signal` has ended the wait. */
@@ -141,10 +152,15 @@ export class CallOrder {
     return scope === undefined ? this.#outermost : (scope.lines ??= new Map()).getOrInsertComputed(this, () => new Line())
   }
 
-  #add (footprint: Footprint, earlier: Set<PendingCall>, signal: AbortSignal | undefined): PendingCall {
+  #lineFor ({ keys, ranges }: Footprint): Line {
+    const isWritten = ({ order, key }: Held): boolean => order === this && (keys.includes(key) || covers(ranges, key))
+    return runningScope()?.held.find(isWritten)?.line ?? this.#line
+  }
+
+  #add (line: Line, footprint: Footprint, earlier: Set<PendingCall>, signal: AbortSignal | undefined): PendingCall {
     signal?.throwIfAborted()
     this.context.signal.throwIfAborted()
-    return this.#line.add(this.context, { ...footprint, position: this.#position++ }, earlier, [signal, this.context.signal])
+    return line.add(this.context, { ...footprint, position: this.#position++ }, earlier, [signal, this.context.signal])
   }
 }
 
@@ -180,7 +196,8 @@ const unblocked = new Set<PendingCall>()
 
 /** A call that has not left yet. It stays in the order until it has ended, and all earlier ones have. */
 export class PendingCall implements Disposable {
-  isUpdate = false
+  /** Set for an update: its key, and those of the updates in whose functions it was called. */
+  held: readonly Held[] | undefined
   readonly calledAt: number
   readonly #later: PendingCall[] = []
   readonly #refusal = new AbortController()
@@ -199,6 +216,8 @@ export class PendingCall implements Disposable {
     // An aborted call is not ended here, because one signal may abort many, and the next one must not leave meanwhile.
     this.#unlisten = signals.map(signal => whenAborted(signal, () => { this.#refusal.abort(signal?.reason) }))
   }
+
+  get isUpdate (): boolean { return this.held !== undefined }
 
   /** Aborts when the call must not write any more. */
   get signal (): AbortSignal { return this.#refusal.signal }

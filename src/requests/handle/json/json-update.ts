@@ -50,7 +50,8 @@ export async function updateJson<T> (
     return await encode(await change(value))
   }
   using call = addUpdate(context, key, options)
-  const compute = async (row: Row | undefined): Promise<Computed<T>> => ({ row, encoded: await call.runProgram(encodeChanged(row)) })
+  const compute = async (row: Row | undefined): Promise<Computed<T>> =>
+    ({ row, encoded: await call.runProgram(inTurn(async () => await encodeChanged(row), call)) })
   const read = async (): Promise<Row | undefined> => {
     const askedAt = clock.now()
     try {

@@ -70,6 +70,23 @@ describe('a write behind one that leaves late', () => {
   })
 })
 
+describe('a write in the function of an update of the same key', () => {
+  it.for(['update', 'set'] as const)('follows that update: %s', async type => {
+    const inner: Array<Promise<unknown>> = []
+    await world.run(kv.json<number>().update('a', (count = 0) => {
+      inner.push(type === 'set' ? kv.set('a', '11') : kv.json<number>().update('a', (count = 0) => count + 10))
+      return count + 1
+    }))
+    expect([await outcomes(...inner), await textOf('a')]).toEqual([['done'], '11'])
+  })
+
+  it('refuses the update if the function waits for it', async () => {
+    expect(await outcomes(kv.json().update('a', async () => await kv.set('a', '2').then(() => 1)))).toEqual(['ConflictError'])
+    await world.advance(100)
+    expect(await textOf('a')).toBe('2')
+  })
+})
+
 describe('an update behind a write that is under way', () => {
   const withdraw = (balance: number | undefined): number => {
     if ((balance ?? 0) < 50) throw new RangeError('too little')

@@ -227,13 +227,12 @@ describe('update', () => {
     expect(await world.run(afterLoss(other, increment))).toBe(11)
   })
 
-  it('serves a callback that waits for another update', async () => {
+  it('serves a callback that waits for the update of another key', async () => {
     const view = other.json<number>()
     const withOther = async (own: string, inner: string): Promise<number> => await view.update(own, async n => {
       if (n === undefined) await view.update(inner, increment)
       return increment(n)
     })
-    expect(await world.run(withOther('n', 'n'))).toBe(2)
     await world.run(Promise.all([withOther('a', 'b'), withOther('b', 'a')]))
     expect(await world.run(view.get('a'))).toBeGreaterThan(0)
     const endless = view.update('n', async () => await view.update('n', increment), { maxAttempts: 5 })
