@@ -166,6 +166,11 @@ export const steps: Array<fc.Arbitrary<Step<Ledger>>> = [
     checkOptions(world, life, job)
     world.check('same value', job?.data === data, `${name} has the data ${String(job?.data)}, not ${data}`)
   }),
+  jobStep('fail, and wait for the retries', fc.constantFrom(5_000, 75_000), async (life, world, ms, ledger) => {
+    await ledger.startWorker({ name: life.name, program: 0, ms: 0, failsUpTo: 1, options: {} })
+    await trigger(life, world, { whilePaused: true })
+    await world.sleep(ms)
+  }),
   jobStep('history', someOf({ limit: fc.constantFrom(1, 30, 10_000) }), history),
   jobStep('settle', fc.constant({}), async (life, world, _, ledger) => { await settle(life, world, ledger) }),
   step('list', fc.constant({}), async (ledger: Ledger, world) => {

@@ -2,6 +2,7 @@ import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { whenAborted } from '../../../src/base/async/signals.js'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { systemClock } from '../../../src/base/async/clock.js'
 import { serveHttp } from '../../../src/addons/gateway/index.js'
@@ -183,7 +184,11 @@ const situations: Record<string, () => Promise<void>> = {
   RaftCronRunLosesWorkers: async () => {
     const [, cluster] = await form('/raft/deadly')
     await cluster.cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once', maxExpiries: 2 })
-    await cluster.cron.run('job', async () => { await cluster.leases.revoke((await cluster.cron.history('job'))[0].worker!) })
+    await cluster.cron.run('job', async ({ signal }) => {
+      await cluster.leases.revoke((await cluster.cron.history('job'))[0].worker!)
+      // A handler that returns at once may store its result before the scheduler notices the loss.
+      await new Promise<void>(resolve => whenAborted(signal, resolve))
+    })
     await expect.poll(alerts, wait).toContain('RaftCronRunLosesWorkers /raft/deadly job')
   },
 

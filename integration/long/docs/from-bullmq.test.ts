@@ -137,7 +137,7 @@ describe('ids', () => {
     expect(await queue.counts()).toMatchObject({ ready: 1, taken: 0 })
   })
 
-  onOurs('frees an id with remove, which takes only an item that waits, and with delete', async ({ queue, work }) => {
+  onOurs('frees an id with remove, which takes only an item that waits, and with the removal of its dead letter', async ({ queue, work }) => {
     await queue.push('first', { id: 'home' })
     expect(await queue.remove('home')).toBe(true)
     const { sequence, fresh } = await queue.push('second', { id: 'home' })
@@ -145,9 +145,7 @@ describe('ids', () => {
     work(() => { throw new FinalError('no paper') })
     await expect.poll(async () => await queue.get('home'), PATIENT).toMatchObject({ state: 'dead' })
     expect([await queue.remove('home'), await queue.deadLetters.remove([sequence])]).toEqual([false, 1])
-    expect(await queue.push('third', { id: 'home' })).toMatchObject({ fresh: false })
-    await queue.delete()
-    expect(await queue.push('fourth', { id: 'home' })).toMatchObject({ fresh: true })
+    expect(await queue.push('third', { id: 'home' })).toMatchObject({ fresh: true })
   })
 
   onOurs('keeps the id of an item that still waits', async ({ queue }) => {
