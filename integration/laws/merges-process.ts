@@ -10,8 +10,7 @@ const NAMESPACE = '/raft/twins'
 /** Time in which two groups that have met merge, if they can. */
 const MERGE_MS = 30_000
 
-/** Joins the values of ordinary keys. The rows of recipes have their own forms. */
-const joinValues: OnSplit = ({ key, own, other }) => key[0] === 0 ? other : Buffer.concat([own, Buffer.from('+'), other])
+const joinValues: OnSplit = ({ own, other }) => Buffer.concat([own, Buffer.from('+'), other])
 
 /** Founds two groups of one name, on nodes that do not know of each other. */
 async function found (world: World, rule: Rule): Promise<Side[]> {
@@ -28,7 +27,7 @@ async function found (world: World, rule: Rule): Promise<Side[]> {
 
 await runLaws({
   seeds: 3,
-  setting: fc.constantFrom<Rule>(undefined, undefined, undefined, ...RULES),
+  setting: fc.constantFrom<Rule>(undefined, undefined, 'function', ...RULES),
   begin: async (world, rule) => ({ sides: await found(world, rule), rule, serial: 0 }),
   steps,
   maxSteps: 20,

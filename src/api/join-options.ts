@@ -232,7 +232,8 @@ export interface SplitConflict { readonly key: Uint8Array, readonly own: Uint8Ar
 export type OnSplit = 'keep-both' | 'winner' | 'last-writer' | SplitFunction
 /**
  * Returns the value for a key that both groups have set, or undefined for that of the group that stays. It runs on the leader, and may be
- * called more than once for the same key.
+ * called more than once for the same key. If the key has a ttl in both groups, it keeps that of the group that stays. For the row of a
+ * recipe, whose key begins with a zero byte, any other result than one of the two values counts as `keep-both`.
  */
 export type SplitFunction = (conflict: SplitConflict) => Uint8Array | undefined | Promise<Uint8Array | undefined>
 

@@ -1,5 +1,8 @@
-import type { Cluster } from '../../../src/index.js'
+import type { Cluster, LogEvent } from '../../../src/index.js'
 import type { World } from '../support/world.js'
+
+/** Time that a few messages take, in ms. */
+const MESSAGES_MS = 100
 
 export const RULES = ['keep-both', 'winner', 'last-writer', 'function'] as const
 /** The option `onSplit`. The function joins the two values. */
@@ -16,6 +19,9 @@ export interface Entry {
 export class Side {
   readonly keys = new Map<string, Entry>()
   readonly configs = new Map<string, string>()
+  /** The time at which each key with a name of its own expires. */
+  readonly ends = new Map<string, number>()
+  hasTrimmed = false
   readonly appended: string[] = []
   readonly items: string[] = []
   readonly events: string[] = []
@@ -59,6 +65,8 @@ export async function checkWrites (world: World, cluster: Cluster, sides: readon
 
   for (const [key, entries] of valuesOf(sides, side => side.keys)) {
     checkValue(key, await cluster.getText(key), entries.map(({ value }) => value), haveCounted(entries) || undefined)
+    const [{ ttl }] = (await cluster.scan({ key, ttls: true })).rows
+    world.check('time', (ttl !== undefined) === key.startsWith('expiring'), `${key} has the ttl ${String(ttl)}`)
   }
   for (const [key, values] of valuesOf(sides, side => side.configs)) {
     const entry = await cluster.config('project').get(key)
@@ -82,7 +90,21 @@ export async function checkWrites (world: World, cluster: Cluster, sides: readon
     }
   }
   checkList('appended keys', (await Array.fromAsync(cluster.rows({ prefix: 'appended/' }))).map(({ value }) => value), side => side.appended, true)
-  checkList('events', (await cluster.eventLog('log').read({ limit: 1_000 })).map(({ value }) => value), side => side.events, true)
+  const events: LogEvent[] = []
+  for (let count = -1; count < events.length;) {
+    count = events.length
+    events.push(...await cluster.eventLog('log').read({ after: events.at(-1)?.index, limit: 7 }))
+  }
+  checkList('events', events.map(({ value }) => value), side => side.events, true)
+  for (const [key, endsAt] of sides.flatMap(({ ends }) => [...ends])) {
+    const [{ ttl = Infinity }] = (await cluster.scan({ key, ttls: true })).rows
+    world.check('time', Math.abs(Date.now() + ttl - endsAt) <= MESSAGES_MS, `${key} ends ${Date.now() + ttl - endsAt} ms after its time`)
+  }
+  const isWhole = await cluster.eventLog('short').read({ after: 0 }).then(() => true, (error: unknown) => {
+    if (error instanceof world.raftmesh.CompactedError) return false
+    throw error
+  })
+  world.check('whole', isWhole !== sides.some(({ hasTrimmed }) => hasTrimmed), `a replay of a log ${isWhole ? 'succeeds after' : 'fails without'} a trim`)
   const items = await Promise.all((['ready', 'taken', 'delayed'] as const).map(async state => await cluster.queue('queue').list(state, { limit: 1_000 })))
   checkList('items', items.flat().map(({ value }) => value), side => side.items, false)
 }

@@ -23,6 +23,12 @@ export const steps: Array<fc.Arbitrary<Step<Ledger>>> = [
     await side.cluster.set(name, value, options)
     side.wrote(name, value)
   }),
+  write('set a key that expires', fc.constantFrom(0, 3_000), async (side, idleMs, fresh) => {
+    const key = fresh()
+    await side.cluster.set(key, '', { ttl: 3_600_000 })
+    side.ends.set(key, Date.now() + 3_600_000)
+    await new Promise(resolve => { setTimeout(resolve, idleMs) })
+  }),
   write('batch', fc.constantFrom(2, 600), async (side, count, fresh) => {
     const value = fresh()
     const keys = Array.from({ length: count }, (_, i) => `${value}/${i}`)
@@ -67,6 +73,12 @@ export const steps: Array<fc.Arbitrary<Step<Ledger>>> = [
       await side.cluster.eventLog('log').append(value)
       side.events.push(value)
     }
+  }),
+  write('trim', fc.constant(null), async side => {
+    const log = side.cluster.eventLog('short')
+    await log.append('trimmed')
+    await log.trim((await log.append('kept')).index)
+    side.hasTrimmed = true
   }),
   write('configure', fc.constantFrom('on', 'off'), async (side, value) => {
     const config = side.cluster.config('project')

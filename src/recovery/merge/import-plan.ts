@@ -1,4 +1,4 @@
-import { byteString, fromByteString } from '../../base/bytes.js'
+import { byteString, equalBytes, fromByteString } from '../../base/bytes.js'
 import { QUEUE_KEEP } from '../../kv/commands/queue-options.js'
 import { decodeExpiry, expiryKey } from '../../kv/rules/expiry.js'
 import { counterOf } from '../../kv/rules/increment.js'
@@ -12,11 +12,13 @@ import { ownPrefix } from '../../recipes/shared/names.js'
 import { decodeRetention, NO_LIMIT, RETENTION_ROW } from '../../recipes/shared/retention.js'
 import { isUnchanged, Reappends } from './other-appends.js'
 import { outdatedProgress, withoutWorker } from './other-jobs.js'
+import { encodeIndex } from '../../recipes/event-log/event-log-rows.js'
 import type { AreTwins } from './other-appends.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
 import type { Compare, KvCommand, KvRow, OpOf, QueuePush, TxnOp, UsedSequences } from '../../kv/commands/kv-types.js'
+import type { RowWithTtl } from '../../requests/protocol/queries.js'
 import type { Ties } from '../../kv/rules/queue-link-rows.js'
 import type { Timeline } from '../../kv/rules/queue-timeline.js'
 
@@ -24,23 +26,22 @@ import type { Timeline } from '../../kv/rules/queue-timeline.js'
 export interface ImportPart {
   /** Cluster id of the other group, hex. */
   readonly source: string
-  readonly rows: readonly KvRow[]
+  readonly rows: readonly RowWithTtl[]
   readonly more: boolean
   /** The row of this group that holds the progress of the import. */
-  readonly progress: KvRow | undefined
+  readonly progress: Progress
   /** Names of the queues that are full in this group. Their items go to quarantine. */
   readonly fullQueues: ReadonlySet<string>
   readonly areTwins: AreTwins
   /** Keys of this group that were written only once, until the import gave them a new version. */
   readonly seeds?: ReadonlySet<string>
-  /** The ms that are left for the rows that have a ttl. A row with 0 has expired, and is left out. */
-  readonly ttls?: ReadonlyMap<KvRow, number>
   /** The priorities and delays of the rows that are items of queues. */
   readonly timings?: ReadonlyMap<KvRow, ItemTiming>
   /** The keys and pending ids of the rows that are items of queues. */
   readonly ties?: ReadonlyMap<KvRow, Ties>
 }
 
+type Progress = Pick<KvRow, 'value'> | undefined
 type ReadOwn = (key: Uint8Array) => Promise<KvRow | undefined>
 type Import = Extract<KvCommand, { type: 'import' }>
 
@@ -66,10 +67,13 @@ export function quarantineKey (source: string, key: Uint8Array): Uint8Array { re
 /** Key of the row that holds the progress of an import. */
 export function progressKey (source: string): Uint8Array { return ownPrefix('merging', source) }
 
+/** A member reports 1 ms for a key whose time is over. */
+const hasExpired = ({ ttl }: RowWithTtl): boolean => ttl === 1
+
 /** Returns whether the import of a row would drop a program's value, or rename its key. Keys with a lease end in any case. */
-export async function isConflict (row: KvRow, ttl: number | undefined, own: ReadOwn, areTwins: AreTwins): Promise<boolean> {
-  const here = row.lease === 0 && ttl !== 0 && isProgramKey(row.key) ? await own(row.key) : undefined
-  return here !== undefined && (areTwins(here, row) || !await standsFor(here, row, ttl, own))
+export async function isConflict (row: RowWithTtl, own: ReadOwn, areTwins: AreTwins): Promise<boolean> {
+  const here = row.lease === 0 && !hasExpired(row) && isProgramKey(row.key) ? await own(row.key) : undefined
+  return here !== undefined && (areTwins(here, row) || !await standsFor(here, row, row.ttl, own))
 }
 
 /**
@@ -84,33 +88,49 @@ async function standsFor (here: KvRow, row: KvRow, ttl: number | undefined, own:
 }
 
 /** Returns the last key that was imported, whether only ids are left, and whether the import is complete. */
-export function readProgress (row: KvRow | undefined): { after: Uint8Array | undefined, atIds: boolean, done: boolean } {
+export function readProgress (row: Progress): { after: Uint8Array | undefined, atIds: boolean, done: boolean } {
   return { after: row?.value.subarray(1), atIds: row?.value[0] === IDS, done: row?.value[0] === DONE }
 }
 
-const progressIs = (key: Uint8Array, progress: KvRow | undefined): Compare => progress === undefined
+const progressIs = (key: Uint8Array, progress: Progress): Compare => progress === undefined
   ? { target: 'version', key, relation: '=', operand: 0 }
   : { target: 'value', key, relation: '=', operand: progress.value }
 
-const putProgress = (key: Uint8Array, state: number, last: Uint8Array): TxnOp => ({
+const putProgress = (key: Uint8Array, state: number, last: Uint8Array): OpOf<'put'> => ({
   type: 'put', key, value: Buffer.concat([Uint8Array.of(state), last])
 })
 
 /** Returns the command that imports one page of ids. Like a page of rows, it takes effect once. */
-export function planIds (source: string, progress: KvRow | undefined, { ids, last, more }: IdPage): Import {
+export function planIds (source: string, progress: Progress, { ids, last, more }: IdPage): Import {
   const key = progressKey(source)
   const then = [putProgress(key, more ? IDS : DONE, last)]
   return { type: 'import', pushes: [], ids, txn: { type: 'txn', compare: [progressIs(key, progress)], then, else: [] } }
 }
 
 /** Returns the command that makes this group's queues skip the sequences of the other group's. It may take effect more than once. */
-export function planSequences (source: string, progress: KvRow | undefined, sequences: readonly UsedSequences[]): Import {
+export function planSequences (source: string, progress: Progress, sequences: readonly UsedSequences[]): Import {
   const compare = [progressIs(progressKey(source), progress)]
   return { type: 'import', pushes: [], sequences, txn: { type: 'txn', compare, then: [], else: [] } }
 }
 
 /**
- * Returns the command that imports one page of another group's state. It takes effect once, even if several leaders propose it: it compares
+ * Returns the commands that import one page. Each event ends one of them, because its index is the revision of its command, and a reader
+ * goes on behind an index. Each takes effect only after the one before it.
+ */
+export async function planPage (page: ImportPart, own: ReadOwn, onSplit: OnSplit): Promise<Import[]> {
+  const commands: Import[] = []
+  let [first, { progress }] = [0, page]
+  for (const [i, row] of page.rows.slice(0, -1).entries()) {
+    if (LOG_ROW.exec(byteString(row.key))?.[2] !== 'e') continue
+    commands.push(await planImport({ ...page, rows: page.rows.slice(first, i + 1), more: true, progress }, own, onSplit))
+    first = i + 1
+    progress = putProgress(progressKey(page.source), MORE, row.key)
+  }
+  return [...commands, await planImport({ ...page, rows: page.rows.slice(first), progress }, own, onSplit)]
+}
+
+/**
+ * Returns the command that imports some rows of another group's state. It takes effect once, even if several leaders propose it: it compares
  * the progress of the import, and each row of this group that a decision depends on. All decisions are made here, and not when the command
  * is applied, so that every member gets the same state.
  *
@@ -118,7 +138,7 @@ export function planSequences (source: string, progress: KvRow | undefined, sequ
  * those that a worker had taken, and events of logs are appended again, because their positions in the other group mean nothing in this
  * one. A cron job gets the progress and the runs that this group lacks.
  */
-export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSplit): Promise<Import> {
+async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSplit): Promise<Import> {
   const { source, rows, more, progress } = part
   const key = progressKey(source)
   const compare = [progressIs(key, progress)]
@@ -129,14 +149,15 @@ export async function planImport (part: ImportPart, own: ReadOwn, onSplit: OnSpl
   const reappends = new Reappends(key, own, part.areTwins)
   then.push(...await liftedRetentions(part, own, compare))
   for (const row of rows) {
-    const ttl = part.ttls?.get(row)
-    if (ttl === 0) continue
+    if (hasExpired(row)) continue
+    const { ttl } = row
     const kind = kindOf(row, part)
     if (kind.type === 'push') pushes.push(kind.push)
     else if (kind.type === 'operation') then.push(await withFreePendingId(kind.op, own, compare))
     else if (kind.type === 'event') then.push(...appended(kind, row))
     else if (kind.type === 'quarantine') then.push(quarantined(source, row), ...quarantinedTies(source, row, part.ties?.get(row)))
     else if (kind.type === 'retention') then.push(...await largerRetention(row, own, compare))
+    else if (kind.type === 'trimmed') then.push(...await markedAsTrimmed(row, own, compare))
     else if (kind.type === 'cron-state') {
       if (!deleted.has(byteString(row.key))) {
         if (await own(row.key) !== undefined) continue
@@ -192,6 +213,13 @@ async function largerRetention ({ key, value }: Pick<KvRow, 'key' | 'value'>, ow
   return [{ type: 'put', key, value }]
 }
 
+/** Lets a reader from the start of a log notice that the other group has trimmed events. Their indexes mean nothing in this group. */
+async function markedAsTrimmed ({ key }: KvRow, own: ReadOwn, compare: Compare[]): Promise<TxnOp[]> {
+  if (await own(key) !== undefined) return []
+  compare.push({ target: 'version', key, relation: '=', operand: 0 })
+  return [{ type: 'put', key, value: encodeIndex(1) }]
+}
+
 /** Without a number, all entries are kept. */
 const limitOf = (retention: Uint8Array | undefined): number => decodeRetention(retention) ?? Infinity
 
@@ -239,9 +267,12 @@ const takenOver = ({ key, value }: KvRow, ttl: number | undefined): Settled => (
 async function settle (source: string, own: KvRow, other: KvRow, onSplit: OnSplit, ttl: number | undefined): Promise<Settled> {
   if (typeof onSplit === 'function') {
     const value = await onSplit({ key: new Uint8Array(other.key), own: new Uint8Array(own.value), other: new Uint8Array(other.value) })
-    const lease = own.lease === 0 ? {} : { lease: own.lease }
-    const ops: TxnOp[] = value === undefined ? [] : [{ type: 'put', key: other.key, value: new Uint8Array(value), ...lease }]
-    return { ops, holdsForLaterWrites: false }
+    if (value === undefined) return { ops: [], holdsForLaterWrites: false }
+    // The row of a recipe has a form that the function does not know, so it can only choose one of the two.
+    const isValid = isProgramKey(other.key) || [own, other].some(row => equalBytes(row.value, value))
+    if (!isValid) return await settle(source, own, other, 'keep-both', ttl)
+    const keepsEnd = ttl !== undefined || own.lease !== 0
+    return { ops: [{ type: keepsEnd ? 'replace' : 'put', key: other.key, value: new Uint8Array(value) }], holdsForLaterWrites: false }
   }
   switch (onSplit === 'last-writer' ? lastWriter(own, other) : onSplit) {
     case 'keep-both': return { ops: [quarantined(source, other)], holdsForLaterWrites: true }
@@ -257,7 +288,7 @@ export function lastWriter (own: Pick<KvRow, 'modTime'>, other: Pick<KvRow, 'mod
 }
 
 type Kind =
-  | { readonly type: 'row' | 'keep' | 'retention' | 'cron-state' | 'quarantine' | 'ended' }
+  | { readonly type: 'row' | 'keep' | 'retention' | 'trimmed' | 'cron-state' | 'quarantine' | 'ended' }
   | { readonly type: 'push', readonly push: QueuePush }
   | { readonly type: 'operation', readonly op: OpOf<'push'> }
   | { readonly type: 'event', readonly prefix: Uint8Array, readonly count: Uint8Array }
@@ -274,6 +305,7 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
   if (RETENTION.test(text)) return { type: 'retention' }
   const [, log, letter] = LOG_ROW.exec(text) ?? []
   if (log === undefined) return { type: 'row' }
+  if (letter === 't') return { type: 'trimmed' }
   const under = (rest: string): Uint8Array => new Uint8Array(Buffer.from(log + rest, 'latin1'))
   return letter === 'e' ? { type: 'event', prefix: under('e'), count: under('n') } : { type: 'ended' }
 }

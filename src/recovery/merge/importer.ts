@@ -3,13 +3,13 @@ import { byteString, equalBytes } from '../../base/bytes.js'
 import { decodeKvResult, encodeKvCommand } from '../../kv/index.js'
 import { hasUniqueVersions } from '../../kv/rules/key-floors.js'
 import { isConfigHead } from '../../recipes/config/config-rows.js'
-import { isConflict, planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
+import { isConflict, planIds, planPage, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { isUnchanged, twinsIn } from './other-appends.js'
-import { readOtherClock, readRemainingTtls } from './other-expiries.js'
+import { readOtherClock } from './other-clock.js'
 import { readIds } from './other-ids.js'
 import { readItemTies, readItemTimings, usedSequences } from './other-items.js'
 import type { AreTwins } from './other-appends.js'
-import type { ReadRows } from './other-expiries.js'
+import type { ReadRows } from './other-clock.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../kv/commands/kv-types.js'
 
@@ -30,12 +30,10 @@ const MAX_ROWS = 500
 
 /** Returns the first key of a program that has different values in the two groups, or that each has appended or counted in. */
 export async function findConflict ({ read, own }: Pick<ImporterPorts, 'own' | 'read'>): Promise<Uint8Array | undefined> {
-  const now = await readOtherClock(read)
   for (let after: Uint8Array | undefined; ;) {
     const { rows, more } = await read(after)
-    const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const areTwins = await twinsIn(rows, own)
-    for (const row of rows) if (await isConflict(row, ttls?.get(row), own, areTwins)) return row.key
+    for (const row of rows) if (await isConflict(row, own, areTwins)) return row.key
     if (!more) return undefined
     after = rows.at(-1)?.key
   }
@@ -69,12 +67,12 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     }
     const areTwins = await twinsIn(page.rows, own)
     if (hasSet(ports, NEEDED_SETS.keyFloors)) await rewriteAmbiguous(ports, rows, areTwins, seeds)
-    const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)
-    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, areTwins, seeds }
-    const command = await planImport(part, own, onSplit)
-    const result = await run(propose, command)
+    const part = { source, rows, more, progress, fullQueues, timings, ties, areTwins, seeds }
+    const commands = await planPage(part, own, onSplit)
+    const results = (await propose(commands.map(encodeKvCommand))).map(({ result }) => decodeKvResult(result))
+    const [command, result] = [commands[commands.length - 1], results.find(({ ok }) => !ok) ?? results[results.length - 1]]
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)
     // The refusal names no queue. So the page shrinks until it has only the item that finds no room.
     const pushes = [...command.pushes, ...command.txn.then.filter(op => op.type === 'push')]

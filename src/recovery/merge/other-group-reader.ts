@@ -2,10 +2,10 @@ import { fromString } from 'uint8arrays/from-string'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { UnavailableError } from '../../errors.js'
 import { queryCodecs } from '../../requests/protocol/query-codec.js'
-import type { Query } from '../../requests/protocol/queries.js'
+import type { Query, RowWithTtl } from '../../requests/protocol/queries.js'
 import type { ClaimWitnesses } from '../../requests/protocol/witnesses.js'
 import type { Proven } from '../lineage/facts.js'
-import type { KvRow, QuotaLimits } from '../../kv/commands/kv-types.js'
+import type { QuotaLimits } from '../../kv/commands/kv-types.js'
 import type { RequestBody, Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -22,9 +22,9 @@ export class OtherGroupReader {
   /** Returns rows behind the key `after`, from any voter of the group that has applied all that there is. */
   async rows (
     group: Proven, after: Uint8Array | undefined, signal: AbortSignal
-  ): Promise<{ rows: readonly KvRow[], more: boolean, revision: number }> {
+  ): Promise<{ rows: readonly RowWithTtl[], more: boolean, revision: number }> {
     const from = after === undefined ? new Uint8Array(0) : Buffer.concat([after, Uint8Array.of(0)])
-    const query: Query<'rows'> = { type: 'rows', span: { from }, limit: PAGE, keysOnly: false, reverse: false, ...STALE }
+    const query: Query<'rows'> = { type: 'rows', span: { from }, limit: PAGE, keysOnly: false, reverse: false, ttls: true, ...STALE }
     const { rows, more, revision } = await this.#fromVoter(group, signal, async (id, send) => {
       return queryCodecs.rows.decodeResponse(await send(queryCodecs.rows.encodeRequest(query)), id, query)
     })

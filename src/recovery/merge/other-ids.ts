@@ -1,7 +1,7 @@
 import { concat, equalBytes, prefixEnd } from '../../base/bytes.js'
 import { QUEUE_ROWS, queueName, queueOfRow, sequenceOf } from '../../kv/rules/queue-rows.js'
 import type { KvRow, QueueId } from '../../kv/commands/kv-types.js'
-import type { ReadRows } from './other-expiries.js'
+import type { ReadRows } from './other-clock.js'
 
 /** Ids that the queues of the other group remember, the oldest first. The next page begins behind `last`. */
 export interface IdPage { readonly ids: readonly QueueId[], readonly last: Uint8Array, readonly more: boolean }

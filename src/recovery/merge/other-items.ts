@@ -9,7 +9,7 @@ import type { UsedSequences } from '../../kv/commands/kv-types.js'
 import type { ItemNotes } from '../../kv/rules/queue-extras.js'
 import type { Ties } from '../../kv/rules/queue-link-rows.js'
 import type { QueueKeys } from '../../kv/rules/queue-rows.js'
-import type { ReadRows } from './other-expiries.js'
+import type { ReadRows } from './other-clock.js'
 
 /** The priority of an item of the other group, and the ms for which it still has to wait, or the date until which it waits. */
 export interface ItemTiming { readonly priority: number, readonly delay: number, readonly at?: number }

@@ -5,6 +5,8 @@ import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { decodeKvCommand, encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
+import { decodeClock, NOW_KEY } from '../../../src/kv/rules/clock.js'
+import { dueTimeOf, ttlAt } from '../../../src/kv/rules/expiry.js'
 import { decodeLink } from '../../../src/kv/rules/queue-link-rows.js'
 import { decodeSequence, queueKeys } from '../../../src/kv/rules/queue-rows.js'
 import { withStamp } from '../../../src/kv/leader/clock-keeper.js'
@@ -51,7 +53,10 @@ class Group {
 
   /** Returns a page as another node receives it. */
   async answer (after: Uint8Array | undefined, limit: number): ReturnType<ImporterPorts['read']> {
-    const response = queryCodecs.rows.encodeResponse({ ...await this.rows(after, limit), index: this.index, age: 0 })
+    const [page, view] = [await this.rows(after, limit), { row: (key: Uint8Array) => this.machine.rowNow(key) }]
+    const { now } = decodeClock(view.row(NOW_KEY)?.value)
+    const rows = page.rows.map(row => ({ row, due: dueTimeOf(view, row) })).map(({ row, due }) => due === undefined ? row : { ...row, ttl: ttlAt(due, now) })
+    const response = queryCodecs.rows.encodeResponse({ ...page, rows, index: this.index, age: 0 })
     const query = { type: 'rows', span: { from: new Uint8Array(0) }, limit, keysOnly: false, reverse: false, consistency: 'stale', maxAge: 0 } as const
     return queryCodecs.rows.decodeResponse({ id: 1, ...response }, peer, query)
   }
