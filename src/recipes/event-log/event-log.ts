@@ -1,6 +1,7 @@
 import { CompactedError, InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkOptions, checkSignal, toBytes } from '../../base/arguments.js'
+import { keyAfter } from '../../base/bytes.js'
 import { addCheckpoint } from './event-log-checkpoints.js'
 import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-rows.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
@@ -127,7 +128,7 @@ export class EventLog {
       // The events so far were trimmed meanwhile, and so were some behind them.
       if (page.from !== last) [events, bytes] = [[], 0]
       events.push(...page.events)
-      if (!page.more || events.length === limit) return events
+      if (!page.more || events.length >= limit) return events
       bytes = page.events.reduce((sum, { value }) => sum + EVENT_BYTES + value.byteLength, bytes)
     }
     // A loop may begin with an `after` that is undefined.
@@ -271,9 +272,14 @@ export class EventLog {
     for (let after: Uint8Array | undefined = this.#keys.behind(index); ;) {
       const { rows, revision, next } = await this.#context.kv.scan({ prefix: this.#keys.events, after, limit, signal })
       const events = rows.flatMap(row => this.#eventOf(row))
-      // A page may consist only of rows that were not written by `append`.
-      if (events.length > 0 || next === undefined) return { events, more: next !== undefined, revision }
+      if (next === undefined) return { events, more: false, revision }
       after = next
+      // A page may consist only of rows that were not written by `append`.
+      if (events.length === 0) continue
+      // The next page begins behind the last index. Merges before 0.9.0 gave many events the same one.
+      const rest = { from: keyAfter(next), to: this.#keys.behind(events[events.length - 1].index), signal }
+      for await (const row of scanRows(this.#context.kv, rest)) events.push(...this.#eventOf(row))
+      return { events, more: true, revision }
     }
   }
 

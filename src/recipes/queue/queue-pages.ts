@@ -9,7 +9,7 @@ import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface PeekOptions extends AbortOptions {
   /**
-   * Maximum number of items, at most 1,000. Default: all. A list holds up to 100,000 items and 64 MiB. Beyond that, a call without `limit`
+   * Maximum number of items. Default: all. A list holds up to 100,000 items and 64 MiB. Beyond that, a call without `limit`
    * and `after` throws TooLargeError, and any other ends there.
    */
   limit?: number | undefined
@@ -35,7 +35,8 @@ export type Pages<T extends Row = Row> = AsyncIterable<readonly T[]>
 export function checkPaging (options: PeekOptions): { after: number | undefined, limit: number, signal: AbortSignal | undefined } {
   checkOptions(options, ['limit', 'after', 'signal'], 'the options of a list of items')
   const after = options.after === undefined ? undefined : checkInteger(options.after, 0, Number.MAX_SAFE_INTEGER, 'after')
-  return { after, limit: checkInteger(options.limit ?? PAGE_ITEMS, 1, PAGE_ITEMS, 'limit'), signal: options.signal }
+  const limit = checkInteger(options.limit ?? PAGE_ITEMS, 1, MAX_LISTED_ITEMS, 'limit')
+  return { after, limit: Math.min(limit, PAGE_ITEMS), signal: options.signal }
 }
 
 /**

@@ -15,8 +15,11 @@ import { ConflictError } from '../../errors.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { KeySpan } from '../../machine/types.js'
 
-/** A key, a range of keys, or a name for something else that has an order, such as a queue. */
-export type Target = Uint8Array | KeySpan | string
+/**
+ * A key, a range of keys, or a name for something else that has an order, such as a queue. Or a lease that the write needs, also that of
+ * a taken item: the write waits for nothing because of it, but the end of the lease waits for the write.
+ */
+export type Target = Uint8Array | KeySpan | string | { readonly lease: number | undefined }
 
 export interface OrderContext { readonly clock: Clock, readonly requestMs: number, readonly signal: AbortSignal }
 
@@ -62,7 +65,7 @@ export async function inTurn<T> (steps: () => Promise<T>, update?: PendingCall):
 }
 
 interface Range { readonly from: string, readonly to: string }
-interface Footprint { readonly keys: readonly string[], readonly ranges: readonly Range[] }
+interface Footprint { readonly keys: readonly string[], readonly ranges: readonly Range[], readonly leases: readonly number[] }
 interface Place extends Footprint { readonly position: number }
 
 const covers = (all: readonly Range[], key: string): boolean => all.some(({ from, to }) => from <= key && key < to)
@@ -126,8 +129,8 @@ export class CallOrder {
   }
 
   /** Adds an update. Later writes of its key wait until the result is disposed. */
-  addUpdate (key: Uint8Array, signal: AbortSignal | undefined): PendingCall {
-    const footprint = footprintOf([key])
+  addUpdate (key: Uint8Array, lease: number | undefined, signal: AbortSignal | undefined): PendingCall {
+    const footprint = footprintOf([key, { lease }])
     const line = this.#lineFor(footprint)
     const held = [...runningScope()?.held ?? [], { order: this, key: footprint.keys[0], line }]
     return Object.assign(this.#add(line, footprint, line.earlier(footprint), signal), { held })
@@ -135,16 +138,25 @@ export class CallOrder {
 
   /** Calls `run` when the writes that were called since `position` have left or were refused, even if `signal` has ended the wait. */
   afterCallsSince (position: number, run: () => Promise<void>, signal: AbortSignal | undefined): Promise<void> {
-    const earlier = new Set(this.#line.places.entries().filter(([, place]) => place.position >= position).map(([call]) => call))
-    if (earlier.size === 0) return run()
-    const call = new PendingCall(this.context, earlier, [], () => {})
-    return raceSignal(sendInTurn(call, undefined, { signal: undefined, send: async () => {} }).then(run), signal)
+    return this.#afterCalls(place => place.position >= position, run, signal)
+  }
+
+  /** Like {@link afterCallsSince}, for the writes that need a lease. */
+  afterCallsWith<T> (lease: number, run: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.isFree ? run() : this.#afterCalls(({ leases }) => leases.includes(lease), run, signal)
   }
 
   /** Makes later calls wait for those of a scope that has ended. Each gets a place that stays as long as the call does. */
   adopt (inner: Line): void {
     const line = this.#line
     for (const [call, place] of inner.places) line.add(this.context, place, line.earlier(place).add(call), []).end()
+  }
+
+  #afterCalls<T> (isMeant: (place: Place) => boolean, run: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    const earlier = new Set(this.#line.places.entries().filter(([, place]) => isMeant(place)).map(([call]) => call))
+    if (earlier.size === 0) return run()
+    const call = new PendingCall(this.context, earlier, [], () => {})
+    return raceSignal(sendInTurn(call, undefined, { signal: undefined, send: async () => {} }).then(run), signal)
   }
 
   get #line (): Line {
@@ -165,13 +177,14 @@ export class CallOrder {
 }
 
 function footprintOf (targets: readonly Target[]): Footprint {
-  const [keys, ranges] = [[] as string[], [] as Range[]]
+  const [keys, ranges, leases] = [[] as string[], [] as Range[], [] as number[]]
   for (const target of targets) {
     if (typeof target === 'string') keys.push(NAMES + target)
+    else if ('lease' in target) leases.push(target.lease ?? 0)
     else if ('from' in target) ranges.push({ from: byteString(target.from), to: target.to === undefined ? NAMES : byteString(target.to) })
     else keys.push(byteString(target))
   }
-  return { keys, ranges }
+  return { keys, ranges, leases }
 }
 
 async function sendInTurn<Input, Result> (

@@ -281,7 +281,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     }
   }
 
-  get leases (): KeptLeases { return this.#madeLeases ??= withSummary('Leases', [], leaseCalls(this)) }
+  get leases (): KeptLeases { return this.#madeLeases ??= withSummary('Leases', [], leaseCalls(this, async (id, options) => { await this.#revoke(id, options) })) }
 
   async lease (options?: LeaseOptions): Promise<Lease> {
     return await holdLease(this.#leaseContext, options)
@@ -399,7 +399,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     })
     const cleanUp = { kv: base, clock, random, log, requestMs, signal: base.context.signal }
     const leases: LeaseContext['leases'] = {
-      revoke: async (id, options) => { await revoke(signal.aborted ? base : this, id, options) },
+      revoke: async (id, options) => { await (signal.aborted ? base : this).#revoke(id, options) },
       grant: async ({ ttl, signal }) => await this.#grantClaimed(ttl, signal)
     }
     const { hasClaim, renew } = this.recipes
@@ -444,6 +444,10 @@ export abstract class KvHandle implements KeyValue, Recipes {
   #propose (what: string, bytes: Uint8Array, options: ProposeOptions | undefined, command: KvCommand): Promise<Proposed> {
     if (this.#recipes?.order.isFree !== false) return this.propose(what, bytes, options, command)
     return this.#inOrder(command, options, async () => await this.propose(what, bytes, options))
+  }
+
+  #revoke (id: number, options: ProposeOptions | undefined): Promise<void> {
+    return this.recipes.order.afterCallsWith(id, () => revoke(this, id, options), options?.signal)
   }
 
   #inOrder<T> (command: KvCommand, options: AbortOptions | undefined, send: () => Promise<T>): Promise<T> {
@@ -511,7 +515,7 @@ async function revoke (handle: KvHandle, id: number, options: ProposeOptions | u
 }
 
 /** The operations on leases of a handle. */
-function leaseCalls (handle: KvHandle): KeptLeases {
+function leaseCalls (handle: KvHandle, revokeInOrder: KeptLeases['revoke']): KeptLeases {
   return {
     grant: async options => {
       checkOptions(options, ['ttl', 'signal'], 'the options of grant')
@@ -527,7 +531,7 @@ function leaseCalls (handle: KvHandle): KeptLeases {
     },
     revoke: async (id, options) => {
       checkSignal(options, 'revoke')
-      await revoke(handle, id, options)
+      await revokeInOrder(id, options)
     },
     timeToLive: async (id, options) => {
       checkSignal(options, 'timeToLive')

@@ -1,4 +1,4 @@
-/** Tells which keys and queues a write uses, so that it keeps its place among the handle's other writes. */
+/** Tells which keys, queues and leases a write uses, so that it keeps its place among the handle's other writes. */
 import { toKeyBytes } from '../../base/arguments.js'
 import { isBytes } from '../../base/realms.js'
 import { toSpan } from '../protocol/spans.js'
@@ -6,17 +6,20 @@ import type { KeyRange } from '../../api/api.js'
 import type { KvCommand } from '../../kv/commands/kv-types.js'
 import type { Target } from '../../recipes/shared/call-order.js'
 
-type Part = KeyRange & { readonly type?: string, readonly queue?: string | { readonly name: string } }
+type Part = KeyRange & Readonly<Partial<{
+  type: string, queue: string | { readonly name: string }, lease: number, token: number, item: { readonly token?: number }
+}>>
 
 export const queueTarget = (name: string | undefined): Target => `queue ${name}`
 
 /** Returns the targets of operations and comparisons, as a caller gives them or as a command has them. It checks only their ranges. */
 export function targetsOf (parts: readonly unknown[]): Target[] {
-  return (parts as ReadonlyArray<Part | undefined>).flatMap((part): Target | [] => {
-    const { type, key, prefix, from, to, queue } = part ?? {}
+  return (parts as ReadonlyArray<Part | undefined>).flatMap((part): Target | Target[] => {
+    const { type, key, prefix, from, to, queue, lease, token, item } = part ?? {}
+    if (type === 'ack') return { lease: lease ?? token ?? item?.token }
     if (type === 'push') return queueTarget(typeof queue === 'string' ? queue : queue?.name)
     if (type === 'deleteRange' || type === 'delete-range') return toSpan({ key, prefix, from, to })
-    return typeof key === 'string' ? toKeyBytes(key, 'The key') : isBytes(key) ? key : []
+    return [{ lease }, ...typeof key === 'string' ? [toKeyBytes(key, 'The key')] : isBytes(key) ? [key] : []]
   })
 }
 

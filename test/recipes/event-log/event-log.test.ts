@@ -167,3 +167,12 @@ it.for([0, 50])('keeps to its retention after a burst of appends, with delays of
   expect(kept('burst')).toBeGreaterThanOrEqual(20)
   expect(kept('burst')).toBeLessThanOrEqual(24)
 })
+
+it('ends no page within the events that an old merge has given one index', async () => {
+  const [client, values] = [world.client(), Array.from({ length: 1_100 }, (_, i) => String(i))]
+  const appends = values.map(value => ({ type: 'append', prefix: eventLogKeys('merged').events, value }) as const)
+  for (const then of [appends.slice(0, 600), appends.slice(600)]) await world.run(client.txn({ then }))
+  const log = client.eventLog('merged')
+  expect((await world.run(log.read())).map(text)).toEqual(values)
+  expect((await world.run(log.read({ limit: 7 }))).map(text)).toEqual(values.slice(0, 600))
+})

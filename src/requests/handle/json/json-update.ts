@@ -118,7 +118,7 @@ export async function updateJson<T> (
 
 function addUpdate ({ order }: RecipeContext, key: Uint8Array, options: JsonUpdateOptions): PendingCall {
   try {
-    return order.addUpdate(key, options.signal)
+    return order.addUpdate(key, options.lease, options.signal)
   } catch (error) {
     throw forCaller(error, options)
   }

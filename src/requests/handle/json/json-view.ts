@@ -36,7 +36,7 @@ export function jsonView<T, Input> (
     set: async (key, value, options) => {
       const own = toKey(key)
       return await order.send(codec.encode(value, valueOf(own), own), {
-        targets: () => [own], signal: options?.signal, send: ({ text }) => kv.set(own, text, options)
+        targets: () => [own, { lease: options?.lease }], signal: options?.signal, send: ({ text }) => kv.set(own, text, options)
       })
     },
     get: async (key, options) => {

@@ -108,6 +108,30 @@ describe('an update behind a write that is under way', () => {
   })
 })
 
+describe('the end of a lease or an item', () => {
+  // A real handle keeps the order of the requests that have left.
+  beforeEach(() => { world.slowness = 0 })
+
+  it.for(['ack', 'release'] as const)('follows a transaction that acknowledges the item: %s', async end => {
+    await world.run(kv.queue('q').push('1'))
+    const [item] = await world.run(kv.queue('q').pop())
+    const update = kv.json().update('a', after(1_000, 1))
+    const txn = kv.txn({ then: [{ type: 'increment', key: 'a' }, { type: 'ack', item }] })
+    const ending = item[end]().catch((error: Error) => error)
+    expect([await outcomes(update, txn), await textOf('a')]).toEqual([['done', 'done'], '2'])
+    await world.run(ending)
+  })
+
+  it('follows a write that attaches a key to the lease, and no other', async () => {
+    const [used, other] = [await world.run(kv.lease({ ttl: 60_000 })), await world.run(kv.lease({ ttl: 60_000 }))]
+    const calls = [kv.json().update('a', after(1_000, 1)), kv.set('a', '2', { lease: used.id }), kv.leases.revoke(used.id)]
+    const startedAt = world.clock.now()
+    await world.run(other.revoke())
+    expect(world.clock.now() - startedAt).toBeLessThan(1_000)
+    expect([await outcomes(...calls), await textOf('a')]).toEqual([['done', 'done', 'done'], undefined])
+  })
+})
+
 describe('the release of a lock', () => {
   it('does not wait for an update that has begun before the lock was held', async () => {
     const slow = kv.json().update('a', after(2 * TIMEOUT_MS, 1))
