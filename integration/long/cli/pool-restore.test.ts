@@ -64,7 +64,7 @@ it('sets a tenant back, restores a pool whose disks are destroyed, and recovers 
   await startPool(fresh)
   const restored = await cli('pool', 'restore', POOL, '--from', 'store', '--data', 'd')
   expect(restored).toMatchObject({ code: 1, stderr: expect.stringContaining('5 of 5: ') as string })
-  expect(restored.stdout).toMatch(/^FAILED t5: Cannot restore .*\.backup\. This is not a backup.*\n.*: 4 restored, 0 there already, 0 left deleted, 1 failed\n$/)
+  expect(restored.stdout).toMatch(/^FAILED t5: Cannot restore .*\.backup\. This is not a backup.*\n.*: 4 restored, 0 there already, 0 left deleted, 1 failed\n.* count for ttls .*\n$/)
   expect((await cli('get', `${POOL}/t4`, 'name', '--data', 'e')).stdout).toBe('t4\n')
   expect(await json('quota', `${POOL}/t2`, '--data', 'e')).toMatchObject({ limits: { keys: 7 } })
   const { nodes } = await json<PoolStatus>('pool', 'status', POOL, '--data', 'd')

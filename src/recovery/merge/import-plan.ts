@@ -130,7 +130,7 @@ export async function planPage (page: ImportPart, own: ReadOwn, onSplit: OnSplit
 }
 
 /**
- * Returns the command that imports some rows of another group's state. It takes effect once, even if several leaders propose it: it compares
+ * Returns the command that imports some rows of another group. It takes effect once, even if several leaders propose it: it compares
  * the progress of the import, and each row of this group that a decision depends on. All decisions are made here, and not when the command
  * is applied, so that every member gets the same state.
  *

@@ -281,7 +281,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
     }
   }
 
-  get leases (): KeptLeases { return this.#madeLeases ??= withSummary('Leases', [], leaseCalls(this, async (id, options) => { await this.#revoke(id, options) })) }
+  get leases (): KeptLeases {
+    return this.#madeLeases ??= withSummary('Leases', [], leaseCalls(this, async (id, options) => { await this.#revoke(id, options) }))
+  }
 
   async lease (options?: LeaseOptions): Promise<Lease> {
     return await holdLease(this.#leaseContext, options)

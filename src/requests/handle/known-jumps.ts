@@ -9,6 +9,8 @@ export class KnownJumps {
   #known: JumpList & { readonly clusterId: string | undefined } | undefined
   /** Thousands of watches may begin together, and one answer nearly always serves them all. */
   #asking: Promise<unknown> | undefined
+  /** The request that a burst of writes shares. It resolves with undefined if it has failed, perhaps for its own signal or rights. */
+  #askingLatest: Promise<JumpList | undefined> | undefined
 
   constructor (private readonly handle: Lister, private readonly clusterId: () => string | undefined) {}
 
@@ -17,7 +19,7 @@ export class KnownJumps {
    * answers is behind that revision. The handle must have the right to read `span`.
    */
   async upTo (revision: number, span: KeySpan, options: AskOptions): Promise<JumpList> {
-    if (revision === Infinity) return await this.#ask('linearizable', span, options)
+    if (revision === Infinity) return await this.#latest(span, options)
     if (this.#asking !== undefined && this.#reaching(revision) === undefined) await unlessAborted(this.#asking, options.signal)
     const known = this.#reaching(revision)
     if (known !== undefined) return known
@@ -25,6 +27,14 @@ export class KnownJumps {
     this.#asking ??= Promise.allSettled([asked]).then(() => { this.#asking = undefined })
     const found = await asked
     return found.revision >= revision ? found : await this.#ask('linearizable', span, options)
+  }
+
+  async #latest (span: KeySpan, options: AskOptions): Promise<JumpList> {
+    const shared = this.#askingLatest && await unlessAborted(this.#askingLatest, options.signal)
+    if (shared !== undefined) return shared
+    const asked = this.#ask('linearizable', span, options)
+    this.#askingLatest ??= asked.catch(() => undefined).finally(() => { this.#askingLatest = undefined })
+    return await asked
   }
 
   #reaching (revision: number): JumpList | undefined {

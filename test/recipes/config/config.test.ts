@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ConflictError, InvalidArgumentError, NotFoundError, UnknownOutcomeError } from '../../../src/errors.js'
 import { World } from '../support/world.js'
 import type { Config } from '../../../src/recipes/config/config.js'
@@ -168,4 +168,11 @@ describe('configuration', () => {
     expect(history.map(({ version, value }) => [version, text(value) ?? ''])).toEqual([...written].sort(([a], [b]) => b - a))
     expect(history).toHaveLength(40)
   })
+})
+
+it('asks once for the jumps of its group in a burst of writes', async () => {
+  const client = world.client()
+  const ask = vi.spyOn(client, 'ask')
+  await world.run(Promise.all(Array.from({ length: 50 }, async (_, i) => await client.config(`burst-${i}`).create('k', 'v'))))
+  expect(ask.mock.calls.filter(([query]) => query.type === 'rows')).toHaveLength(1)
 })

@@ -22,7 +22,7 @@ export class OpenMirrors extends Set<CoveredMirror> {
     this.#runs = new FreshRuns(clock, 0, async () => {
       using limit = new LinkedSignal([context.signal])
       limit.limit(clock, requestMs, () => new UnavailableError(`A mirror of ${namespace} has not caught up within ${requestMs} ms: ` +
-        'try the barrier again, because many keys may have changed or expired. If a schema of the mirror calls barrier(), remove that call'))
+        'try the barrier again, because many keys may have changed or expired. If its schema calls barrier(), remove that call'))
       const revision = await latestRevision(limit.signal)
       await Promise.all(this.values().map(async mirror => { await mirror.reach(revision, limit.signal) }))
     })

@@ -151,10 +151,10 @@ describe('the release of a lock', () => {
   it('waits inside the function of an update for the writes that were made there', async () => {
     let seen: Promise<string | undefined> | undefined
     await world.run(kv.json().update('a', async () => {
-      await using _ = await kv.lock('l')
+      await using lock = await kv.lock('l')
       void kv.json().update('b', after(1_000, 1))
       seen = world.client().lock('l').then(async () => await kv.getText('b'))
-      return 0
+      return lock.token
     }))
     expect(await world.run(seen!)).toBe('1')
   })
