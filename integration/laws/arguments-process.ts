@@ -53,6 +53,8 @@ async function passWrong (scene: Scene, call: typeof calls[number], turn: number
   const { world } = scene
   const target = await TARGETS[world.way][call.type](scene)
   const revision = async (): Promise<number> => (await world.members[0].scan({ limit: 1 })).revision
+  // The clock moves only when the group has ended what the target has begun, such as the first plan of a job.
+  await world.sleep(1)
   const before = await revision()
   const faults: string[] = []
   for (const { path, forms, fill } of call.places.filter(isNoneOf(TAKE_ANY))) {

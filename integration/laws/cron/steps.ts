@@ -166,7 +166,8 @@ export const steps: Array<fc.Arbitrary<Step<Ledger>>> = [
     checkOptions(world, life, job)
     world.check('same value', job?.data === data, `${name} has the data ${String(job?.data)}, not ${data}`)
   }),
-  jobStep('fail, and wait for the retries', fc.constantFrom(5_000, 75_000), async (life, world, ms, ledger) => {
+  jobStep('fail and wait', fc.tuple(options.retries, fc.constantFrom(5_000, 75_000)), async (life, world, [retries, ms], ledger) => {
+    await update(life, world, { delivery: 'at-least-once', retries })
     await ledger.startWorker({ name: life.name, program: 0, ms: 0, failsUpTo: 1, options: {} })
     await trigger(life, world, { whilePaused: true })
     await world.sleep(ms)

@@ -3,6 +3,7 @@ import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkObject, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { checkConditions } from '../../base/conditions.js'
 import { checkList } from '../../base/list-limits.js'
+import { MAX_RANGE_DELETE, MAX_TXN_RANGES } from '../../kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
 import { configKeys, countOf, decodeStored, encodeStored, isMetadata, versionAt } from './config-rows.js'
 import { checkName, numberOfKey } from '../shared/names.js'
@@ -257,7 +258,9 @@ export class Config {
       const kept = this.#retention.kept(retention)
       // Not the count, which may stand for another value in the group that gets the write.
       const compare = changes.map(({ key }, i) => ({ key: this.#keys.head(key), modRevision: rows[i]?.modRevision ?? 0 }))
-      const then = changes.flatMap(({ key, stored }, i) => this.#newVersion(key, counts[i], stored, kept))
+      const then = changes.flatMap(({ key, stored }, i) => [
+        ...this.#newVersion(key, counts[i], stored), ...this.#trim(key, counts[i] - kept, i < MAX_TXN_RANGES)
+      ])
       const value = hasRoom ? this.#retention.toStore(retention) : undefined
       if (value !== undefined) then.push({ type: 'set', key: this.#keys.retention, value })
       try {
@@ -284,18 +287,20 @@ export class Config {
     return newest === undefined ? [] : (await this.#context.jumpsUpTo(newest.modRevision, newest.key, options ?? {})).jumps
   }
 
-  #newVersion (key: string, count: number, stored: Uint8Array, kept: number): TxnOperation[] {
-    return [
-      { type: 'set', key: this.#keys.head(key), value: stored },
-      { type: 'set', key: this.#keys.version(key, count), value: stored },
-      // Limited, because a writer may keep far fewer versions than the previous one. Later writes delete the rest.
-      {
-        type: 'deleteRange',
-        from: this.#keys.version(key, 0),
-        to: this.#keys.version(key, Math.max(0, count - kept + 1)),
-        limit: 1_000
-      }
-    ]
+  #newVersion (key: string, count: number, stored: Uint8Array): TxnOperation[] {
+    return [{ type: 'set', key: this.#keys.head(key), value: stored }, { type: 'set', key: this.#keys.version(key, count), value: stored }]
+  }
+
+  /**
+   * Deletes the version with the count `last`. A range also deletes older ones, which are left if a writer keeps fewer versions than the
+   * previous one. A transaction has only a few ranges, and later writes delete the rest.
+   */
+  #trim (key: string, last: number, hasRange: boolean): TxnOperation[] {
+    if (last < 1) return []
+    const { version } = this.#keys
+    const limit = Math.floor(MAX_RANGE_DELETE / MAX_TXN_RANGES)
+    if (!hasRange) return [{ type: 'delete', key: version(key, last) }]
+    return [{ type: 'deleteRange', from: version(key, 0), to: version(key, last + 1), limit }]
   }
 
   #checkNew (key: string, { version, value }: Head): void {

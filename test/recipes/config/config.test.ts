@@ -176,3 +176,11 @@ it('asks once for the jumps of its group in a burst of writes', async () => {
   await world.run(Promise.all(Array.from({ length: 50 }, async (_, i) => await client.config(`burst-${i}`).create('k', 'v'))))
   expect(ask.mock.calls.filter(([query]) => query.type === 'rows')).toHaveLength(1)
 })
+
+it('changes more keys in a batch than a transaction has ranges, and keeps to the history of each', async () => {
+  const short = world.client().config('short', { history: 1 })
+  const keys = Array.from({ length: 40 }, (_, i) => `k${i}`)
+  await world.run(short.batch(keys.map(key => ({ type: 'create', key, value: 'old' }))))
+  await world.run(short.batch(keys.map(key => ({ type: 'update', key, value: 'new', expectedVersion: 1 }))))
+  for (const key of keys) expect(await world.run(short.history(key))).toMatchObject([{ version: 2 }])
+})
