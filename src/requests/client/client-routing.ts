@@ -136,6 +136,7 @@ export class ClientRouting {
     // Hot path: nothing changes as long as the leader works.
     if (this.#leaderRecord?.id === id) {
       this.#leaderRecord.problem = undefined
+      this.#leaderRecord.failures = 0
       return
     }
     const record = this.#ensure(id)

@@ -51,6 +51,21 @@ describe('ClientRouting', () => {
     expect(routing.pick()?.equals(b)).toBe(true)
   })
 
+  it('rests a leader no longer after its tenth hiccup than after its first, but longer after ten in a row', async () => {
+    const { clock, routing } = setup()
+    routing.add(b)
+    for (let i = 0; i < 10; i++) {
+      routing.failed(b)
+      await clock.advance(100)
+      routing.leads(b)
+      expect(routing.pick()).toBe(b)
+      routing.served(routing.pick() as PeerId)
+    }
+    for (let i = 0; i < 10; i++) routing.failed(b)
+    await clock.advance(100)
+    expect(routing.pick()).toBeUndefined()
+  })
+
   it('leaves the leader after a failure, and returns to it after a pause', async () => {
     const { clock, routing } = setup()
     routing.served(a)
