@@ -1,8 +1,10 @@
 /** The store of a node in a process of its own, so that a test can fill its disk and kill it. */
 import { closeSync, openSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { Key } from 'interface-datastore'
 import { Level } from 'level'
 import { openNodeStore } from '../../src/index.js'
+import { collectGarbage } from '../../test/support/collect-garbage.js'
 import { serve } from '../../test/support/rpc.js'
 import type { NodeStore } from '../../src/index.js'
 
@@ -12,6 +14,8 @@ export interface StoreMethods {
   openLevel: (args: { dataDir: string }) => Promise<void>
   /** Opens the store while only `spare` file descriptors are free. */
   openWithDescriptors: (args: { dataDir: string, spare: number }) => Promise<void>
+  /** Forgets the open store, and collects the garbage. */
+  drop: () => Promise<void>
   /** Gives up the rights of root, which no mode of a file restricts. */
   becomeUser: (args: { uid: number }) => Promise<void>
   /** Writes like raftmesh, with a sync, so the data must survive a crash after this resolves. */
@@ -53,6 +57,13 @@ const methods: StoreMethods = {
       opened = await openNodeStore(dataDir)
     } finally {
       for (const descriptor of taken) closeSync(descriptor)
+    }
+  },
+  drop: async () => {
+    opened = undefined
+    for (let i = 0; i < 3; i++) {
+      collectGarbage()
+      await setImmediate()
     }
   },
   becomeUser: async ({ uid }) => { process.setuid?.(uid) },

@@ -55,6 +55,14 @@ describe('the lock of a data directory', () => {
     await other.call('open', { dataDir })
   })
 
+  it('lasts if the program drops the store, and that program lives on', async () => {
+    const [dataDir, holder] = [await temporaryDirectory(), startProcess()]
+    await holder.call('open', { dataDir })
+    await holder.call('write', { key: 'g/raft/a\0log/1' })
+    await holder.call('drop')
+    await expect(holder.call('open', { dataDir })).rejects.toMatchObject(IN_USE)
+  })
+
   it('lasts if the program of the holder copies the directory, and lets one of many simultaneous calls win', async () => {
     const { parent, dataDir, link } = await usedDirectory()
     const results = await Promise.allSettled([dataDir, link, dataDir, link].map(async path => await openNodeStore(path)))

@@ -18,6 +18,20 @@ export async function syncFileData (file: FileHandle): Promise<void> {
   await (handlesSync() ? file.datasync() : promisify(fdatasync)(file.fd))
 }
 
+const held = new Set<FileHandle>()
+
+/**
+ * Keeps a file open for an owner that a program may drop, because Node ends the process when it collects an open `FileHandle`. Returns the
+ * function that closes it.
+ */
+export function holdOpen (file: FileHandle): () => Promise<void> {
+  held.add(file)
+  return async () => {
+    held.delete(file)
+    await file.close()
+  }
+}
+
 /** Prepares a file for `await using`. The handles of Yarn's Plug'n'Play are not disposable. */
 export function disposable (file: FileHandle): FileHandle {
   return Object.assign(file, { [Symbol.asyncDispose]: async () => { await file.close() } })

@@ -2,6 +2,7 @@ import { mkdtemp, open, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { InvalidArgumentError } from '../../errors.js'
+import { holdOpen } from '../../base/file-handles.js'
 import { directoryName } from '../../storage/directory/directory-name.js'
 
 /** Name of the socket in the data directory. */
@@ -51,7 +52,7 @@ export async function controlPath (dataDir: string, platform: NodeJS.Platform = 
   if (fits(dataDir)) return socketIn(dataDir, keep)
   if (platform !== 'linux') return await socketByLink(dataDir)
   const directory = await open(dataDir, 'r')
-  return socketIn(`/proc/self/fd/${directory.fd}`, async () => { await directory.close() })
+  return socketIn(`/proc/self/fd/${directory.fd}`, holdOpen(directory))
 }
 
 async function socketByLink (dataDir: string): Promise<ControlPath> {

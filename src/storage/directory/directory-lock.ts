@@ -3,7 +3,7 @@ import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { Level } from 'level'
-import { syncFile } from '../../base/file-handles.js'
+import { holdOpen, syncFile } from '../../base/file-handles.js'
 import { StoreInUseError } from '../../errors.js'
 import { directoryName } from './directory-name.js'
 import { diskError, levelCode } from './disk-errors.js'
@@ -33,8 +33,6 @@ const O_EXLOCK = 0x20
 const SOCKET_NAME_LENGTH = 107
 /** Longest wait for a socket that has the name and accepts no connection, in ms. */
 const SILENT_HOLDER_MS = 2_000
-/** The garbage collector would close the directory of a store that is never closed, but not the socket that is named after its inode. */
-const lockedDirectories = new Set<FileHandle>()
 
 /**
  * Locks a data directory, which must exist. Take this lock before LevelDB opens the directory, and before anything else opens its file
@@ -88,17 +86,16 @@ async function lock (path: string): Promise<Locked> {
   const hasAbstractSockets = process.platform === 'linux' || process.platform === 'android'
   // While the directory is open, no new directory gets its inode number, even if this one is deleted.
   const directory = await open(path, hasAbstractSockets ? constants.O_RDONLY : constants.O_RDONLY | constants.O_NONBLOCK | O_EXLOCK)
+  const close = holdOpen(directory)
   try {
     const unbind = hasAbstractSockets ? await takeName(`\0${await directoryName(path)}`.padEnd(SOCKET_NAME_LENGTH, '.')) : undefined
-    lockedDirectories.add(directory)
     const unlock = async (): Promise<void> => {
       await unbind?.()
-      lockedDirectories.delete(directory)
-      await directory.close()
+      await close()
     }
     return { unlock, directory }
   } catch (error) {
-    await directory.close()
+    await close()
     throw error
   }
 }

@@ -1,4 +1,4 @@
-import { chmod, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, open as openFile, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Key } from 'interface-datastore'
 import { Level } from 'level'
@@ -37,6 +37,14 @@ describe('openNodeStore', () => {
     const keys: string[] = []
     for await (const page of node.store.range({ gte: bytes('!'), lt: bytes('"') })) keys.push(...page.map(([key]) => text(key) ?? ''))
     expect(keys).toEqual(['!libp2p!/g/raft/a'])
+  })
+
+  it('closes a file of the journal that it cannot read', async () => {
+    const path = await temporaryDirectory()
+    await using file = await openFile(join(path, 'journal-0'), 'w')
+    using stat = vi.spyOn(Object.getPrototypeOf(file), 'stat').mockRejectedValueOnce(new Error('EIO'))
+    await expect(Journal.open(path)).rejects.toThrow('EIO')
+    expect(stat.mock.contexts).toMatchObject([{ fd: -1 }])
   })
 
   it('refuses to open a directory that is in use', async () => {

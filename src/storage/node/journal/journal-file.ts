@@ -3,7 +3,7 @@ import { constants, readSync, write } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { readU32, readU64, writeU32, writeU64 } from '../../../base/codec.js'
-import { syncFileData } from '../../../base/file-handles.js'
+import { holdOpen, syncFileData } from '../../../base/file-handles.js'
 import { CRC_32, differInOneBit, hasFlippedBit } from '../../flipped-bit.js'
 import { keepOwner } from '../../directory/folder-owner.js'
 import type { FileHandle } from 'node:fs/promises'
@@ -45,27 +45,24 @@ export class JournalFile {
   /** Whether one bit of the header has changed. Any other unreadable header counts as a first write that a crash interrupted. */
   hasFlippedHeader = false
   #size = 0
+  readonly close: () => Promise<void>
 
-  private constructor (readonly number: number, private readonly handle: FileHandle, private readonly buffers: Arena) {}
+  private constructor (readonly number: number, private readonly handle: FileHandle, private readonly buffers: Arena) {
+    this.close = holdOpen(handle)
+  }
 
   /** @param buffers - memory for the record that is being written. Files can share it, if only one of them is written at a time */
   static async open (path: string, number: number, buffers: Arena): Promise<JournalFile> {
     const handle = await open(path, constants.O_RDWR | constants.O_CREAT | (writesSync() ? constants.O_DSYNC : 0), 0o600)
-    await keepOwner(path)
     const file = new JournalFile(number, handle, buffers)
-    file.#size = (await handle.stat()).size
-    const header = new Uint8Array(FILE_HEADER)
-    const { bytesRead } = await handle.read(header, 0, FILE_HEADER, 0)
-    const [stored, computed] = [readU32(header, 0), crc32(header.subarray(4))]
-    file.hasFlippedHeader = bytesRead === FILE_HEADER &&
-      (differInOneBit(stored, computed) || hasFlippedBit(header, { from: 4, end: FILE_HEADER }, stored ^ computed, CRC_32))
-    if (bytesRead === FILE_HEADER && stored === computed && readU32(header, 4) === FORMAT) {
-      file.life = readU64(header, 8)
-      file.oldest = readU64(header, 16)
-      file.firstRecord = readU64(header, 24)
-      file.salt = readU32(header, 32)
+    try {
+      await keepOwner(path)
+      await file.#readHeader()
+      return file
+    } catch (error) {
+      await file.close()
+      throw error
     }
-    return file
   }
 
   /** Size of the file on disk. */
@@ -127,9 +124,21 @@ export class JournalFile {
   /** Returns whether the file is open, but has no name any more. */
   async isDeleted (): Promise<boolean> { return this.handle.fd !== -1 && (await this.handle.stat()).nlink === 0 }
 
-  async close (): Promise<void> { await this.handle.close() }
-
   async #sync (): Promise<void> { await syncFileData(this.handle) }
+
+  async #readHeader (): Promise<void> {
+    this.#size = (await this.handle.stat()).size
+    const header = new Uint8Array(FILE_HEADER)
+    if ((await this.handle.read(header, 0, FILE_HEADER, 0)).bytesRead < FILE_HEADER) return
+    const [stored, computed] = [readU32(header, 0), crc32(header.subarray(4))]
+    this.hasFlippedHeader =
+      differInOneBit(stored, computed) || hasFlippedBit(header, { from: 4, end: FILE_HEADER }, stored ^ computed, CRC_32)
+    if (stored !== computed || readU32(header, 4) !== FORMAT) return
+    this.life = readU64(header, 8)
+    this.oldest = readU64(header, 16)
+    this.firstRecord = readU64(header, 24)
+    this.salt = readU32(header, 32)
+  }
 
   #writeHeader (out: Uint8Array): void {
     out.fill(0, 0, FILE_HEADER)
