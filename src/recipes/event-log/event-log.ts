@@ -10,7 +10,7 @@ import { checkName, numberOfKey } from '../shared/names.js'
 import { whyForeign } from '../shared/positions.js'
 import { decodeRetention, Retention } from '../shared/retention.js'
 import { handleWatchError, lacksRoom, retryTransient } from '../shared/waiting.js'
-import { LinkedSignal } from '../../base/async/signals.js'
+import { LinkedSignal, unlessAborted } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
 import { scanRows } from '../shared/follow-rows.js'
 import type { Checkpoints } from './event-log-checkpoints.js'
@@ -88,7 +88,10 @@ export class EventLog {
     this.#retention = new Retention(RETAIN, options.retain, `The event log "${name}"`)
   }
 
-  /** Appends an event. Resolves when it is committed. `index` is its revision. */
+  /**
+   * Appends an event. Resolves when it is committed, and the log is trimmed to `retain`. `index` is its revision. After the commit, `signal`
+   * makes it resolve at once, and the trim goes on.
+   */
   async append (event: Value, options?: WriteOptions): Promise<{ index: number }> {
     checkOptions(options, ['signal', 'forward', 'peer'], 'the options of append')
     const { events, count, retention } = this.#keys
@@ -101,13 +104,11 @@ export class EventLog {
       ]
     }, options)
     const [counted, stored] = results.slice(2).map(result => result.type === 'get' ? result.row : undefined)
-    try {
-      const number = counted?.version ?? 0
-      await this.#retainNewest(number, index, await this.#settleRetention(number, stored))
-    } catch (error) {
-      // Never fail the append: the event is committed, and its caller would append it again.
-      this.#context.log('events of log %s are not trimmed yet: %s', this.name, (error as Error).message)
-    }
+    // Never fail the append: the event is committed, and its caller would append it again.
+    const trim = this.#retainNewest(counted?.version ?? 0, index, stored).catch((error: Error) => {
+      this.#context.log('events of log %s are not trimmed yet: %s', this.name, error.message)
+    })
+    await (options?.signal === undefined ? trim : Promise.allSettled([unlessAborted(trim, options.signal)]))
     return { index }
   }
 
@@ -303,7 +304,8 @@ export class EventLog {
    * with its index, and deletes everything up to the checkpoint of `retain` events before. If that fails, the next checkpoint does it, so a
    * tenth more is kept for a while.
    */
-  async #retainNewest (number: number, index: number, retain: number): Promise<void> {
+  async #retainNewest (number: number, index: number, stored: Row | undefined): Promise<void> {
+    const retain = await this.#settleRetention(number, stored)
     if (number === 0 || number % stepOf(retain) !== 0) return
     await addCheckpoint(this.#context, this.name, [number, index], async all => { await this.#storeAndTrim(all, retain) })
   }

@@ -36,6 +36,22 @@ describe('event log', () => {
     expect([first.length, rest.length]).toEqual([1_000, 1])
   })
 
+  it('returns from an append at its signal, and goes on trimming', async () => {
+    const client = world.client()
+    const log = client.eventLog('l', { retain: 2 })
+    for (let i = 0; i < 2; i++) await world.run(log.append(''))
+    const [controller, scan, gate] = [new AbortController(), client.scan.bind(client), Promise.withResolvers<void>()]
+    client.scan = async options => {
+      controller.abort()
+      await gate.promise
+      return await scan(options)
+    }
+    const { index } = await world.run(log.append('', { signal: controller.signal }))
+    expect([kept('l'), await world.run(world.client().eventLog('l').lastIndex())]).toEqual([3, index])
+    gate.resolve()
+    await world.run((async () => { while (kept('l') > 2) await log.count() })())
+  })
+
   it('reads all events that are kept, if some are trimmed between two pages', async () => {
     const client = world.client()
     const log = world.client().eventLog('l')
