@@ -103,14 +103,25 @@ export class Access {
   /**
    * Checks an edit that changes `configuration`. Runs on the leader, because its options decide who may join.
    *
-   * @throws MembershipError if the edit leaves its peer with a limited role that the peer can get around
+   * @throws MembershipError if the edit leaves its peer with a limited role that the peer can get around, or that limits nothing
    */
   checkRoleHolds (configuration: Configuration, edit: PolicyEdit): void {
     // This object may still have an earlier configuration than the one that is edited.
     const edited = new Access(this.ports)
     edited.update(configuration)
-    const why = describeBypass(this.ports.namespace, edit, { admitsAll: edited.admitsAll, bypassesRole: edited.bypassesRole(edit) })
+    const why = describeBypass(this.ports.namespace, edit, { admitsAll: edited.admitsAll, bypassesRole: edited.bypassesRole(edit) }) ??
+      edited.#describeOpenKeys(edit)
     if (why !== undefined) throw new MembershipError(`The rights were not changed. ${why}`)
+  }
+
+  /** With a key and an admission function, nothing but a rule for all keys keeps a client from writing outside of its scope. */
+  #describeOpenKeys ({ peer, role, prefix }: PolicyEdit): string | undefined {
+    const { namespace, options: { keys, poolRights } } = this.ports
+    const givesScope = prefix.byteLength > 0 && (role === 'read' || role === 'write')
+    if (!givesScope || isToken(peer) || keys === undefined || poolRights !== undefined || this.isAllowList) return undefined
+    if (this.#policy?.roles.some(rule => rule.prefix === '' && (rule.peer === peer || rule.peer === EVERYBODY)) === true) return undefined
+    return `Every client with the key may write all keys of ${namespace}, so a role for some keys would leave the others open. ` +
+      "First say what clients may do with those: call cluster.setRole('*', 'none'), " + shell`or run "raftmesh role ${namespace} '*' none"`
   }
 
   update (configuration: Configuration): void {

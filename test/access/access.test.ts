@@ -5,6 +5,7 @@ import { encode, toBatch, toGrant, toSet, toTxn } from '../../src/requests/handl
 import { leasesOf, rightsForCommand, rightsForQuery, withoutFutureLeases } from '../../src/access/kv-rights.js'
 import { toSpan } from '../../src/requests/protocol/spans.js'
 import { authorize, emptyPolicy, encodePolicy, setRole } from '../../src/access/policy.js'
+import { PolicyOp } from '../../src/wire/index.js'
 import { ManualClock } from '../formation/clock.js'
 import type { AdmissionFunction, KeyRange } from '../../src/api/api.js'
 import type { KvCommand, KvOp } from '../../src/kv/commands/kv-types.js'
@@ -12,7 +13,8 @@ import type { KeySpan } from '../../src/machine/types.js'
 import type { Query } from '../../src/requests/protocol/queries.js'
 import type { RequiredRight } from '../../src/access/kv-rights.js'
 import type { JoinClaim } from '../../src/formation/index.js'
-import type { Policy } from '../../src/access/policy.js'
+import type { AccessPorts } from '../../src/access/access.js'
+import type { Policy, Role } from '../../src/access/policy.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const claim = (peer: string): JoinClaim => ({
@@ -43,6 +45,22 @@ describe('access', () => {
     expect([access(), access(listed), access(undefined, () => true)].map(a => a.admitsAll)).toEqual([true, false, false])
     const options = { admission: 'open', poolRights: {} as never } as const
     expect(new Access({ namespace: '/raft/p/a', self: 'self', options, clock, log: () => {} }).admitsAll).toBe(false)
+  })
+
+  it('refuses a role with a scope while the key lets the peer write all other keys', () => {
+    const give = (rules: Array<[string, Role]>, role: Role, options: Partial<AccessPorts['options']> = { keys: {} as never }): void => {
+      const before = rules.reduce((policy, [peer, role]) => setRole(policy, peer, bytes(''), role), emptyPolicy)
+      const configuration = { voters: ['self.1'], outgoing: [], learners: [], learnersNext: [], policy: encodePolicy(before) }
+      new Access({ namespace: '/raft/t', self: 'self', options: { admission: () => false, ...options }, clock, log: () => {} })
+        .checkRoleHolds(configuration, { op: PolicyOp.SET_ROLE, peer: 'guest', prefix: bytes('public/'), role })
+    }
+    for (const role of ['read', 'write'] as const) {
+      for (const rules of [[], [['other', 'none']]] as Array<Array<[string, Role]>>) expect(() => { give(rules, role) }).toThrow("setRole('*', 'none')")
+      for (const rule of [['*', 'none'], ['guest', 'none'], ['guest', 'write']] as Array<[string, Role]>) give([rule], role)
+      give([], role, {})
+      give([], role, { keys: {} as never, admission: 'allow-list' })
+    }
+    give([], 'none')
   })
 
   it('is complete for members and this node, and lets others write, by default', () => {
