@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { z } from 'zod'
 import { TooLargeError } from '../../src/errors.js'
 import { JsonSource, MAX_DEPTH } from '../../src/base/json-source.js'
 import { decodeKvCommand, encodeKvCommand } from '../../src/kv/index.js'
@@ -10,8 +11,11 @@ import { checkCron } from '../../src/recipes/cron/schedule.js'
 import { importEntries } from '../../src/recipes/import/import-entries.js'
 import { MAX_FIELDS, parseEntries } from '../../src/recipes/import/parse-entries.js'
 import { formatJson, parseJson } from '../../src/base/json.js'
-import { toBatch, toTxn } from '../../src/requests/handle/kv-operations.js'
-import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_VALUE_BYTES } from '../../src/base/size-limits.js'
+import { JsonCodec } from '../../src/requests/handle/json/json-codec.js'
+import { mirroredJson } from '../../src/requests/handle/json/json-mirror.js'
+import { resolveKeys, resolveScan, toBatch, toDeleteRange, toTxn } from '../../src/requests/handle/kv-operations.js'
+import { decodeQuery, queryCodecs } from '../../src/requests/protocol/query-codec.js'
+import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../../src/base/size-limits.js'
 import { decodeText } from '../../src/base/text-file.js'
 import { collect } from '../storage/support.js'
 import type { ConfigMetadata } from '../../src/recipes/config/config-rows.js'
@@ -85,10 +89,44 @@ it('stops checking a migration report at its first mistake', () => {
   expect(() => checkReport(report, 'It')).toThrow('(namespaces.1.namespace: ')
 })
 
+describe('a range', () => {
+  const [longest, huge] = ['k'.repeat(MAX_KEY_BYTES), 'k'.repeat(2 * MAX_KEY_BYTES)]
+
+  it.each([
+    ...['key', 'prefix', 'from', 'to', 'after'].map(name => [name, resolveScan] as const),
+    ...['prefix', 'after'].map(name => [name, resolveKeys] as const), ['prefix', toDeleteRange] as const
+  ])('takes the longest key as %s, and refuses a huge one', (name, resolve) => {
+    resolve({ [name]: longest })
+    expect(() => resolve({ [name]: huge })).toThrow(TooLargeError)
+  })
+
+  it('of a peer has the same limit', () => {
+    const query = { type: 'rows', ...resolveScan({ after: longest }) } as const
+    const received = (span: typeof query.span): unknown => decodeQuery(queryCodecs.rows.encodeRequest({ ...query, span }) as never)
+    expect(received(query.span)).toMatchObject({ type: 'rows' })
+    for (const span of [{ from: Buffer.from(huge) }, { ...query.span, to: Buffer.from(huge) }]) expect(() => received(span)).toThrow(TooLargeError)
+  })
+})
+
 describe('a stored JSON value', () => {
   it('is read at any depth, and refused with the reason if it is too deep to write', () => {
     const value = parseJson(Buffer.from(nested(500_000)), 'It')
     expect(() => formatJson(value, 'It')).toThrow('nested too deeply')
+  })
+
+  it('is written with up to 1,000 levels, however many branches it has', () => {
+    const text = `[${nested(999)},{"a":${nested(998)}},${nested(999)}]`
+    expect(formatJson(JSON.parse(text), 'It')).toBe(text)
+    expect(() => formatJson([1, { a: JSON.parse(nested(999)) }], 'It')).toThrow('more than 1000 levels')
+  })
+
+  it('is mirrored at any depth, and an update names a depth that is too great', async () => {
+    const [bytes, key] = [Buffer.from(nested(5_000)), Buffer.from('k')]
+    for (const codec of [new JsonCodec(undefined), new JsonCodec(z.any())]) {
+      const read = await mirroredJson(codec)(bytes, key)
+      expect([Array.isArray(read()), read() === read()]).toEqual([true, false])
+      await expect(codec.edit(bytes, 'It', 'It', key).then(async ({ value, encode }) => await encode(value))).rejects.toThrow('nested too deeply')
+    }
   })
 
   it('may have millions of escapes beside a long number', () => {

@@ -13,7 +13,7 @@ import { checkList } from '../../base/list-limits.js'
 import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
 import { outOfBounds, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { keyAfter } from '../../base/bytes.js'
-import { toSpan } from '../protocol/spans.js'
+import { toBound, toSpan } from '../protocol/spans.js'
 import { systemClock } from '../../base/async/clock.js'
 import { toQueueOp } from '../../recipes/queue/queue-operations.js'
 import { showKey } from '../../api/validate.js'
@@ -231,7 +231,7 @@ export function resolveScan (options: ScanOptions = {}): ResolvedScan {
   const reverse = checkBoolean(options.reverse, false, 'reverse')
   return {
     ...freshness(options),
-    span: options.after === undefined ? toSpan(options) : spanAfter(toSpan(options), toKeyBytes(options.after, 'after'), reverse),
+    span: options.after === undefined ? toSpan(options) : spanAfter(toSpan(options), toBound(options.after, 'after'), reverse),
     limit: checkNumber(options.limit, PAGE, 'limit', { min: 1, max: MAX_PAGE, integer: true }),
     keysOnly: checkBoolean(options.keysOnly, false, 'keysOnly'),
     reverse,
@@ -253,7 +253,7 @@ export function resolveKeys (options: KeysOptions = {}): ResolvedKeys {
   const span = toSpan({ prefix: options.prefix ?? '' })
   return {
     ...freshness(options),
-    span: options.after === undefined ? span : spanAfter(span, toKeyBytes(options.after, 'after'), false),
+    span: options.after === undefined ? span : spanAfter(span, toBound(options.after, 'after'), false),
     limit: checkNumber(options.limit, Infinity, 'limit', { min: 0, max: MAX_INDEX, integer: true })
   }
 }

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkChanges, checkRows } from './answers.js'
 import { decodeConsistency, encodeConsistency, requireField } from './requests.js'
+import { checkBound } from './spans.js'
 import { copyOf, isBefore } from '../../base/bytes.js'
 import { claimsField } from '../../base/lease-claim.js'
 import { decodeJumps, encodeJumps } from '../../kv/commands/jumps.js'
@@ -381,7 +382,11 @@ function encodeSpan ({ from, to }: KeySpan): { from: Bytes, to?: Bytes } {
 }
 
 /** Takes the span out of a message, which has other fields, too. */
-function decodeSpan ({ from, to }: KeySpan): KeySpan { return { from, ...(to === undefined ? {} : { to }) } }
+function decodeSpan ({ from, to }: KeySpan): KeySpan {
+  checkBound(from, 'from')
+  if (to !== undefined) checkBound(to, 'to')
+  return { from, ...(to === undefined ? {} : { to }) }
+}
 
 function wrong (peer: PeerId | string, what: string): UnavailableError {
   return new UnavailableError(`Peer ${peer.toString()} sent ${what}: it may run an incompatible version`)

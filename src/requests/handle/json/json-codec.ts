@@ -62,7 +62,7 @@ export class JsonCodec<T> {
       throw new InvalidValueError(`${whatNew} cannot be stored at ${showPath(path)}, because ${problem}: nothing was written; ${advice}`)
     }
     return await namingKey(key, async () => {
-      const form = await this.#formOf(JSON.stringify(parseJson(bytes, what)), what)
+      const form = await this.#formOf(formatJson(parseJson(bytes, what), what), what)
       await this.#run(form.settle())
       const edit = form.dropped.length === 0 && isDeepStrictEqual(form.input, form.output) ? undefined : new ValueEdit(form, refuse)
       const encode = async (next: unknown): Promise<Encoded<T>> => {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { isRangeError } from '../../../base/json.js'
 import { copyData, isPromise } from '../../../base/realms.js'
 import { InvalidValueError } from '../../../errors.js'
 import { valueOf } from './json-rows.js'
@@ -12,14 +13,24 @@ export function mirroredJson<T> (codec: JsonCodec<T>): PrepareValue<T> {
     try {
       const decoding = decode()
       const { value } = await decoding
-      const kept = copyData(value)
-      if (isDeepStrictEqual(kept, value)) return () => copyData(kept)
-      // Only the schema can make another instance of a class.
+      const kept = exactCopy(value)
+      if (kept !== undefined) return () => copyData(kept.value)
       if (!isPromise(decoding)) return () => (decode() as { value: T }).value
-      throw new InvalidValueError(`${valueOf(key)} cannot be copied, because an asynchronous schema has made an instance of a class: ` +
-        'give the mirror a synchronous schema, or one that returns plain data')
+      throw new InvalidValueError(`${valueOf(key)} cannot be copied, because an asynchronous schema has made an instance of a class, ` +
+        'or it is nested too deeply: give the mirror a synchronous schema, or one that returns plain data')
     } catch (error) {
       return () => { throw error }
     }
+  }
+}
+
+/** Returns undefined for a value that only its schema can make again, such as an instance of a class, and for one that is too deep. */
+function exactCopy<T> (value: T): { value: T } | undefined {
+  try {
+    const copy = copyData(value)
+    return isDeepStrictEqual(copy, value) ? { value: copy } : undefined
+  } catch (error) {
+    if (isRangeError(error)) return undefined
+    throw error
   }
 }
