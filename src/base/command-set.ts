@@ -43,7 +43,8 @@ export const NEEDED_SETS = {
   streamedSnapshots: 14,
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
   boundedCounters: 15,
-  exactExpiry: 16, notedJumps: 16, heldTickets: 16, freedIds: 16, heldKeys: 16, urgentPushes: 16, unseenRefunds: 16
+  exactExpiry: 16, notedJumps: 16, heldTickets: 16, freedIds: 16, heldKeys: 16, urgentPushes: 16, unseenRefunds: 16,
+  writtenGroups: 16
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

@@ -62,6 +62,8 @@ export interface GroupFacts extends MergeFacts {
   readonly founded?: number | undefined
   /** Time of the restore or recovery that has made this group, in ms since 1970. */
   readonly restoredAt?: number | undefined
+  /** Whether the group has had a write, or has the data of another one. Undefined while it lacks command set 16. */
+  readonly isWritten?: boolean | undefined
 }
 
 /**
@@ -219,7 +221,9 @@ export function prove (clusterId: string, witnesses: readonly Witness[]): Proven
     const willingness = WILLINGNESS[Math.min(...agreeing.map(other => WILLINGNESS.indexOf(other.facts.willingness)))]
     // Voters of older versions name no ancestors.
     const ancestors = joinAncestors(...agreeing.map(other => other.facts.ancestors))
-    return { configurationIndex, voters, witnesses: agreeing, facts: { ...facts, willingness, ancestors } }
+    // A voter may not have applied the first write yet.
+    const written = agreeing.some(other => other.facts.isWritten === true) ? { isWritten: true } : {}
+    return { configurationIndex, voters, witnesses: agreeing, facts: { ...facts, willingness, ancestors, ...written } }
   }
   return undefined
 }

@@ -2,8 +2,8 @@
 import { relationOf } from './relation.js'
 import type { GroupFacts, Proven } from './facts.js'
 
-/** More voters than this give a group no advantage, so five new nodes do not stop a group of three. */
-const COUNTED_VOTERS = 3
+/** More voters than this give a group no advantage, so three new nodes do not stop a group of two. */
+const COUNTED_VOTERS = { sinceSet16: 2, before: 3 }
 
 export type Rival = Pick<Proven, 'facts' | 'voters'>
 
@@ -12,6 +12,9 @@ export function isCopyOf (copy: GroupFacts, source: GroupFacts): boolean {
   return copy.restoredAt !== undefined && copy.ancestors?.includes(source.clusterId) === true
 }
 
+/** Both groups must reach the same answer, so a rule of command set 16 applies only if both have it. */
+const haveSet16 = (...groups: Rival[]): boolean => groups.every(({ facts }) => facts.isWritten !== undefined)
+
 /** Each rule scores a group against the other one. The first rule with two different scores decides, and the higher score waits. */
 const RULES: ReadonlyArray<(own: Rival, other: Rival) => number | boolean> = [
   // A wait lasts, or a change of members could move the service to the group with the other data.
@@ -19,8 +22,9 @@ const RULES: ReadonlyArray<(own: Rival, other: Rival) => number | boolean> = [
   ({ facts }, other) => relationOf(facts, other.facts) === 'winner',
   ({ facts }, other) => other.facts.outlived?.includes(facts.clusterId) === true,
   ({ facts }, other) => isCopyOf(other.facts, facts),
+  (own, other) => haveSet16(own, other) && own.facts.isWritten === false,
   ({ facts }) => facts.provisional,
-  ({ voters }) => -Math.min(voters.length, COUNTED_VOTERS),
+  (own, other) => -Math.min(own.voters.length, haveSet16(own, other) ? COUNTED_VOTERS.sinceSet16 : COUNTED_VOTERS.before),
   ({ facts }) => facts.founded ?? 0,
   ({ facts }, other) => facts.clusterId > other.facts.clusterId
 ]

@@ -174,9 +174,13 @@ export class Merger {
 
   #factsOf (group: GroupHandle, configuration: Configuration): GroupFacts {
     const policy = policyOf(configuration)
+    const ancestors = ancestorsOf(policy)
+    // A group from before 0.8.0 may have no record of its writes.
+    const isWritten = this.init.uptime().record.wroteAt !== undefined || ancestors.length > 0 || policy.founded === 0
     return {
       ...policy.merge ?? noMerge,
-      ancestors: ancestorsOf(policy),
+      ancestors,
+      isWritten: commandSetOf(configuration) < NEEDED_SETS.writtenGroups ? undefined : isWritten,
       clusterId: hex(group.clusterId),
       provisional: policy.provisional === true,
       willingness: this.#willingness,

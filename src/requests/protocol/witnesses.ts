@@ -86,10 +86,10 @@ export function factsIn (message: GroupFactsMessage): GroupFacts {
 
 /** Returns the part of a response that decides which of two groups waits. */
 export function precedenceOf (facts: GroupFacts): GroupFactsMessage['precedence'] {
-  const { founded, restoredAt, waitsFor, conflicts = [], outlived = [] } = facts
+  const { founded, restoredAt, isWritten, waitsFor, conflicts = [], outlived = [] } = facts
   if (founded === undefined) return undefined
   const wait = { waitsFor: waitsFor?.clusterId, waitsToMerge: waitsFor?.toMerge === true }
-  return { founded, restoredAt, ...wait, conflicts: [...conflicts], outlived: [...outlived] }
+  return { founded, restoredAt, isWritten, ...wait, conflicts: [...conflicts], outlived: [...outlived] }
 }
 
 /** `made`: the time from the request to the response. */

@@ -19,6 +19,10 @@ describe('of two groups', () => {
     ['the source of a restore waits, if it had no leader then', { founded: 0 }, { restoredAt: 5, ancestors: ['a'], size: 1 }],
     ['a drill waits, however large it is', { restoredAt: 5, ancestors: ['b'], founded: 0 }, { outlived: ['a'], size: 1 }],
     ['a provisional one with a conflict waits', { provisional: true, founded: 0 }, { conflicts: ['a'], size: 1 }],
+    ['one without a write waits', { isWritten: false, founded: 0 }, { isWritten: true, size: 1, provisional: true, willingness: 'never' }],
+    ['three new nodes with a write wait for two old ones', { isWritten: true, founded: 2_000 }, { isWritten: true, size: 2 }],
+    ['two old nodes that lack command set 16 wait for three, as they would decide', { size: 2, founded: 0 }, { isWritten: false }],
+    ['two old nodes wait for three that lack it', { isWritten: true, size: 2, founded: 0 }, {}],
     ['a stray node waits for a group of two', { size: 1, founded: 0 }, { size: 2 }],
     ['five new nodes wait for three old ones', { size: 5, founded: 2_000 }, {}],
     ['a new one waits for one that lacks the command set', {}, { founded: undefined }],
@@ -39,7 +43,7 @@ describe('of two groups', () => {
     const traits = (other: string): fc.Arbitrary<Traits> => fc.record({
       size: fc.integer({ min: 1, max: 5 }), provisional: fc.boolean(), founded: fc.constantFrom(undefined, 0, 1, 2),
       willingness: fc.constantFrom('never', 'provisional', 'always'), rules: fc.constantFrom('', 'x'), restoredAt: fc.constantFrom(undefined, 1),
-      ancestors: fc.subarray([other, 'c']), conflicts: fc.subarray([other]), outlived: fc.subarray([other]),
+      isWritten: fc.constantFrom(undefined, true, false), ancestors: fc.subarray([other, 'c']), conflicts: fc.subarray([other]), outlived: fc.subarray([other]),
       waitsFor: fc.constantFrom(undefined, ...[waitsFor(other), waitsFor(other, true), waitsFor('c')].map(wait => wait.waitsFor))
     })
     await fc.assert(fc.property(traits('b'), traits('a'), (one, other) => {

@@ -7990,6 +7990,7 @@ export interface Precedence {
   waitsToMerge: boolean
   conflicts: string[]
   outlived: string[]
+  isWritten?: boolean
 }
 
 export namespace Precedence {
@@ -8020,6 +8021,10 @@ export namespace Precedence {
       for (const value of obj.outlived) {
         w.string(50, value)
       }
+    }
+
+    if (obj.isWritten != null) {
+      w.varint(56, obj.isWritten ? 1 : 0)
     }
   }
 
@@ -8063,6 +8068,10 @@ export namespace Precedence {
           }
 
           obj.outlived.push(reader.string())
+          break
+        }
+        case 7: {
+          obj.isWritten = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
       }

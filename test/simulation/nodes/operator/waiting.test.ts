@@ -58,6 +58,22 @@ describe('when two established groups meet', () => {
     })).toEqual(serving)
   })
 
+  it.each([
+    [2, 3, [0], [true, false]], [3, 1, [1], [false, true]], [2, 3, [0, 1], [true, false]]
+  ])('with %i and %i voters, and a write in the groups %j before all restart, they serve: %j', async (a, b, written, serving) => {
+    expect(await story((site, world) => {
+      const groups = [site.found(a), site.found(b)]
+      site.serving(...written.map(i => groups[i]))
+      world.pass(1_000)
+      for (const { nodes } of groups) {
+        for (const node of nodes) node.crash()
+        for (const node of nodes) world.start(node)
+      }
+      site.meet()
+      return site.serving(...groups)
+    })).toEqual(serving)
+  })
+
   it.each<[string, JoinOptions]>([
     ['anybody may join', { admission: 'open' }],
     ['neither would admit the other', { admission: () => false }]
