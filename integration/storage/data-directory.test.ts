@@ -59,7 +59,7 @@ describe('the lock of a data directory', () => {
     const [dataDir, holder] = [await temporaryDirectory(), startProcess()]
     await holder.call('open', { dataDir })
     await holder.call('write', { key: 'g/raft/a\0log/1' })
-    await holder.call('drop')
+    await holder.call('drop', undefined)
     await expect(holder.call('open', { dataDir })).rejects.toMatchObject(IN_USE)
   })
 

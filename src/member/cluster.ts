@@ -127,8 +127,9 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get [SIGNS] (): unknown[] | undefined { return signsOf(this.host) }
 
   get [PIPE_END] (): PipeEnd {
-    const { signal, isForming, isResuming } = this.#member
-    const starting = isForming ? 'forming' : isResuming && this.host.options.hasRequestTimeout !== true ? 'resuming' : undefined
+    const { signal, isForming, awaitsFirstLeader } = this.#member
+    const waitsForLeader = awaitsFirstLeader && this.host.options.hasRequestTimeout !== true
+    const starting = isForming ? 'forming' : waitsForLeader ? 'resuming' : undefined
     const { writes: { counters }, options: { requestMs }, servingGroup } = this.host
     return {
       signal, starting, servingGroup, counters, requestMs,
@@ -329,7 +330,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   async verify (options?: VerifyOptions): Promise<Verification> {
     const limits = checkVerify(options)
-    if (this.#member.isResuming && options?.timeout === undefined) await this.#whenStarted({ signal: limits.signal })
+    if (this.#member.awaitsFirstLeader && options?.timeout === undefined) await this.#whenStarted({ signal: limits.signal })
     if (!this.#member.isForming) return await this.host.admin.verify(limits)
     // Only the caller's own timeout includes the wait for the group.
     const { clock } = this.host.node
@@ -515,13 +516,13 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return { admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) }
   }
 
-  get #isStarting (): boolean { return this.#member.isForming || this.#member.isResuming }
+  get #isStarting (): boolean { return this.#member.isForming || this.#member.awaitsFirstLeader }
 
-  /** Waits for a group that is forming, or for the first leader after a restart. The timeout of the call starts afterwards. */
+  /** Waits for a group that is forming, or for its first leader after that or after a restart. The timeout of the call starts afterwards. */
   async #whenStarted (options: ProposeOptions = {}): Promise<void> {
     const { signal, timeoutMs } = options
     if (this.#member.isForming) await this.#member.whenFormed(signal, timeoutMs)
-    if (this.#member.isResuming && this.#waitsAfterRestart(options)) await (this.#restartWait ??= new RestartWait(this.host)).wait(signal)
+    if (this.#member.awaitsFirstLeader && this.#waitsAfterRestart(options)) await (this.#restartWait ??= new RestartWait(this.host)).wait(signal)
   }
 
   #waitsAfterRestart ({ timeoutMs, forward, isLimited }: ProposeOptions = {}): boolean {
@@ -530,12 +531,12 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   /** Calls `send` after {@link #whenStarted}, and after the earlier writes that have waited. */
   #writeWhenStarted (options: ProposeOptions | undefined, send: () => Promise<Proposed>): Promise<Proposed> {
-    const { isForming, isResuming } = this.#member
-    if (isForming || (isResuming && this.#waitsAfterRestart(options))) {
+    const { isForming, awaitsFirstLeader } = this.#member
+    if (isForming || (awaitsFirstLeader && this.#waitsAfterRestart(options))) {
       return (this.#heldWrites ??= new HeldWrites()).hold(this.#whenStarted(options), send)
     }
     // After a restart, a write with a time limit must not end the wait of the others.
-    if (!isResuming || this.host.options.hasRequestTimeout === true) this.#heldWrites?.release()
+    if (!awaitsFirstLeader || this.host.options.hasRequestTimeout === true) this.#heldWrites?.release()
     return send()
   }
 

@@ -469,6 +469,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // Everything else uses the array of the storage, too. Another copy would take 200 bytes.
     const { clusterId } = storage.identity ?? outcome
     member.groupId = clusterId
+    member.isJustFounded = outcome.kind === 'founded'
     formation.formed(clusterId)
     await OpenGroup.open(this, storage)
     if (outcome.kind === 'founded') this.openGroup?.hurryElection(firstLeader(clusterId, outcome.founders))

@@ -77,10 +77,10 @@ class Follower {
   }
 }
 
-describe('a call after a restart', () => {
+describe.each([['restart', 'isRestarted'], ['founding', 'isJustFounded']] as const)('a call after a %s', (_event, mark) => {
   function restarted (options?: JoinOptions): { follower: Follower, cluster: Cluster, served: ReturnType<typeof vi.fn> } {
     const follower = new Follower(options)
-    follower.member.isRestarted = true
+    follower.member[mark] = true
     const served = vi.fn(never)
     const host = { ...follower.parts, writes: { propose: served }, reads: { barrier: served }, queries: { ask: served } }
     return { follower, cluster: new Cluster(host as unknown as ClusterHost), served }

@@ -74,6 +74,8 @@ export class MemberState {
   isDeleted = false
   /** This node has opened its group from the disk, and has had no leader since. */
   isRestarted = false
+  /** This node has founded its group, and has had no leader since. */
+  isJustFounded = false
   #groupId: Uint8Array | undefined
   #clusterId: string | undefined
   #state: ClusterState = 'forming'
@@ -106,6 +108,9 @@ export class MemberState {
   /** Whether this node is a member that still waits for its first leader after a restart. */
   get isResuming (): boolean { return this.isRestarted && !this.isGuest }
 
+  /** Whether this node is a member that waits for its first leader, after a restart or a founding. */
+  get awaitsFirstLeader (): boolean { return (this.isRestarted || this.isJustFounded) && !this.isGuest }
+
   get isStopping (): boolean { return this.#stopping.aborted }
   /** Aborts when the handle is closed. Use `isStopping` if that is enough, because thousands of signals take much memory. */
   get signal (): AbortSignal {
@@ -137,7 +142,7 @@ export class MemberState {
   /** Raft follows another leader now, or none. */
   follow (peer: string | undefined, leading: boolean): void {
     this.leading = leading
-    if (peer !== undefined) this.isRestarted = false
+    if (peer !== undefined) this.isRestarted = this.isJustFounded = false
     if (this.leader?.toString() !== peer) this.leader = peer === undefined ? undefined : peerIdOf(peer)
   }
 

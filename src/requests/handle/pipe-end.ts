@@ -5,7 +5,7 @@ import type { LoadCounters } from '../../scheduling/work-queue.js'
 /** Key of an internal getter of members and clients, whose value is a {@link PipeEnd}. */
 export const PIPE_END = Symbol('pipe end')
 
-/** Calls wait for a group that is `forming`, or for the first leader after a restart, and their timeouts do not run. */
+/** Calls wait for a group that is `forming`, or for its first leader, and their timeouts do not run. */
 export type Starting = 'forming' | 'resuming'
 
 /** The internal parts of a handle that `spawnNode` uses to serve the application's handle. */

@@ -5,7 +5,7 @@ import type { Timer } from '../../base/async/clock.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { NodeContext } from '../../member/context/node-context.js'
 
-/** Longest wait of a call for the first leader after a restart, in ms. In an optional namespace, there is no limit. */
+/** Longest wait of a call for the first leader, in ms. In an optional namespace, there is no limit. */
 export const RESTART_WAIT_MS = 120_000
 
 export interface RestartWaitInit {
@@ -15,7 +15,10 @@ export interface RestartWaitInit {
   readonly options: Pick<ResolvedJoinOptions, 'isOptional' | 'timings'>
 }
 
-/** Lets the program's calls wait after a restart, because a platform may start the other voters much later than this one. */
+/**
+ * Lets the program's calls wait for the first leader. After a restart, a platform may start the other voters much later than this one. After
+ * a founding, a busy node may have a hundred elections before this one.
+ */
 export class RestartWait {
   #calls = 0
   #nextLook: Timer | undefined
@@ -32,7 +35,7 @@ export class RestartWait {
     const { member, route, options } = this.init
     if (this.#calls++ === 0) this.#keepSearching()
     try {
-      const isServed = (): true | undefined => !member.isResuming || route.peer !== undefined ? true : undefined
+      const isServed = (): true | undefined => !member.awaitsFirstLeader || route.peer !== undefined ? true : undefined
       await member.until(isServed, options.isOptional ? Infinity : RESTART_WAIT_MS, signal, () => member.leaderless())
     } finally {
       if (--this.#calls === 0) {
@@ -48,7 +51,7 @@ export class RestartWait {
     const { member, route, node: { deadlines, formingNotice }, options } = this.init
     // An ordinary election is not worth a warning.
     if (route.isCutOff) {
-      const limit = options.isOptional ? 'until the group is back' : 'for up to two minutes after this restart'
+      const limit = options.isOptional ? 'until the group is back' : 'for up to two minutes'
       this.#notice ??= formingNotice?.begin(() => `Calls wait ${limit}, because ${asClause(member.leaderless().message)}`)
     }
     this.#nextLook = deadlines.add(options.timings.electionMs / 2, () => {
