@@ -35,7 +35,7 @@ describe('requests', () => {
     for (const follower of followers) {
       const { revision } = await follower.call('set', { namespace: NS, key: `from ${follower.name}`, value: 'forwarded' })
       expect(revision).toBeGreaterThan(0)
-      expect(await leader.call('get', { namespace: NS, key: `from ${follower.name}`, consistency: 'stale' })).toBe('forwarded')
+      expect(await leader.call('get', { namespace: NS, key: `from ${follower.name}` })).toBe('forwarded')
     }
   })
 
@@ -50,7 +50,7 @@ describe('requests', () => {
     for (const follower of followers) {
       await using client = clientOf(follower)
       await client.set(`via ${follower.name}`, 'a client')
-      expect(await leader.call('get', { namespace: NS, key: `via ${follower.name}`, consistency: 'stale' })).toBe('a client')
+      expect(await leader.call('get', { namespace: NS, key: `via ${follower.name}` })).toBe('a client')
     }
   })
 
