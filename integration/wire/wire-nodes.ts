@@ -16,13 +16,15 @@ export interface WireNode {
 }
 
 /** Starts a plain libp2p node on loopback. `components` are those that libp2p passes to services. */
-export async function wireNode (stack: 'stock' | 'tuned' = 'stock', network: Pick<Libp2pOptions, 'addresses' | 'transports'> = {}): Promise<WireNode> {
+export async function wireNode (
+  stack: 'stock' | 'tuned' = 'stock', network: Pick<Libp2pOptions, 'addresses' | 'transports' | 'connectionEncrypters'> = {}
+): Promise<WireNode> {
   let components!: LinkComponents
   const libp2p = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
-    ...network,
     connectionEncrypters: [stack === 'tuned' ? tunedNoise() : noise()],
+    ...network,
     streamMuxers: [stack === 'tuned' ? tunedYamux() : yamux()],
     connectionManager: { inboundConnectionThreshold: 1_000 },
     // As in createNode: on a busy machine, a late ping would close the connection in the middle of a test.
