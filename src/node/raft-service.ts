@@ -32,6 +32,7 @@ import { TwinGuard } from './twin-guard.js'
 import { openRescueSocket } from './control/rescue-socket.js'
 import { limitConnections } from '../mesh/connection-limit.js'
 import { withLibp2pCheck } from '../mesh/libp2p/major-version.js'
+import { limitFrames } from '../mesh/libp2p/frame-limit.js'
 import { libp2pPatches } from '../mesh/libp2p/patches.js'
 import { Scheduler } from '../scheduling/scheduler.js'
 import { Deadlines } from '../base/async/signals.js'
@@ -196,7 +197,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       relays.onSilent = relay => { this.running?.network.directPaths.bypass(relay) }
     }
     const patches = libp2pPatches(this.#init.patchLibp2p)
-    // Before there are any connections, because the guard changes only new muxers.
+    // Before there are any connections, because the guards change only new muxers.
+    limitFrames(components.upgrader.getStreamMuxers().values())
     patches.guardMuxers(components.upgrader.getStreamMuxers().values())
     this.#twins = new TwinGuard({
       components, patches, hosts: this.#hosts, ownsConnections: ownDht !== undefined,

@@ -21,7 +21,7 @@ interface Internals {
   components: {
     connectionManager: object
     connectionGater: object
-    upgrader: { getStreamMuxers: () => Map<string, object>, getConnectionEncrypters: () => Map<string, object> }
+    upgrader: { getConnectionEncrypters: () => Map<string, object> }
   }
 }
 interface ConnectionInternals { maConn: object, muxer: { maConn: object, streams: object[] } }
@@ -33,7 +33,6 @@ function patchedMethods ({ libp2p }: RaftNode): string[] {
   const parts: Array<[name: string, objects: object[], methods: string[]]> = [
     ['manager', [connectionManager], ['getConnections']],
     ['encrypter', [...upgrader.getConnectionEncrypters().values()], ['secureInbound', 'secureOutbound']],
-    ['factory', [...upgrader.getStreamMuxers().values()], ['createStreamMuxer']],
     ['socket', connections.map(({ maConn }) => maConn), ['send', 'sendData', 'onData']],
     ['noise', connections.map(({ muxer }) => muxer.maConn), ['send', 'encrypt', 'onData']],
     ['muxer', connections.map(({ muxer }) => muxer), ['sendFrame', '_newStream']],
@@ -48,7 +47,7 @@ function patchedMethods ({ libp2p }: RaftNode): string[] {
 describe('the switch for the patches of libp2p', () => {
   afterEach(() => { vi.unstubAllEnvs() })
 
-  it('leaves the internals untouched, in a group that also has a patched member', async () => {
+  it('turns them off, in a group that also has a patched member', async () => {
     const first = await start({ patchLibp2p: false })
     const bootstrap = first.addresses()
     const nodes = [first, await start({ bootstrap, patchLibp2p: false }), await start({ bootstrap })]
@@ -63,7 +62,7 @@ describe('the switch for the patches of libp2p', () => {
     }
 
     expect(nodes.map(patchedMethods)).toEqual([[], [], [
-      'manager.getConnections', 'encrypter.secureInbound', 'encrypter.secureOutbound', 'factory.createStreamMuxer',
+      'manager.getConnections', 'encrypter.secureInbound', 'encrypter.secureOutbound',
       'socket.send', 'socket.sendData', 'socket.onData', 'noise.send', 'noise.encrypt', 'noise.onData', 'muxer.sendFrame', 'muxer._newStream',
       'stream.send', 'stream.sendData', 'stream.sendWindowUpdate', 'stream.onData', 'gater'
     ]])
@@ -77,7 +76,7 @@ describe('the switch for the patches of libp2p', () => {
   it('takes its default from the environment', async () => {
     vi.stubEnv('RAFTMESH_PATCH_LIBP2P', 'off')
     expect(patchedMethods(await start({}))).toEqual([])
-    expect(patchedMethods(await start({ patchLibp2p: true }))).toContain('factory.createStreamMuxer')
+    expect(patchedMethods(await start({ patchLibp2p: true }))).toContain('encrypter.secureInbound')
   })
 
   it('refuses a value that is neither on nor off', async () => {

@@ -2,6 +2,7 @@ import { StreamState } from '@chainsafe/libp2p-yamux/stream'
 import { allocateShared } from '../../base/bytes.js'
 import { readU32, writeU32 } from '../../base/codec.js'
 import { withoutHeader } from '../../base/memory/free.js'
+import { HEADER_BYTES } from './frame-limit.js'
 import { hasFields } from './known-object.js'
 import { MAX_NOISE_PLAINTEXT } from './noise-shortcuts.js'
 import { pacingOf } from './send-window.js'
@@ -9,8 +10,6 @@ import { addReadShortcut, addSendShortcut, allowDirectReads, isMessageStream } f
 import type { MessageStream } from './shortcuts.js'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
-/** Version, type and flags have 4 bytes, the stream's id and the length of the data also 4 each. */
-const HEADER_BYTES = 12
 /** Most data in a frame that fits one noise message. */
 const MAX_DATA_BYTES = MAX_NOISE_PLAINTEXT - HEADER_BYTES
 

@@ -1,6 +1,8 @@
 import { StreamState } from '@chainsafe/libp2p-yamux/stream'
 import { RecentAmount } from '../../base/recent-amount.js'
+import { allowFrames } from './frame-limit.js'
 import { hasFields } from './known-object.js'
+import type { FrameLimit } from './frame-limit.js'
 
 /** Largest window of a stream, and of one that carries a relayed connection, in bytes. */
 const MAX_WINDOW_BYTES = 16 << 20
@@ -32,6 +34,7 @@ interface WindowedStream extends EventTarget {
 }
 
 interface WindowedMuxer {
+  readonly decoder: FrameLimit
   _newStream: (...args: unknown[]) => unknown
   ping: (...args: unknown[]) => Promise<number>
 }
@@ -63,7 +66,7 @@ export function manageWindows (muxer: unknown, budget: WindowBudget): boolean {
   const newStream = known._newStream
   known._newStream = (...args) => {
     const stream = newStream.apply(known, args)
-    if (isWindowedStream(stream)) windows.set(stream, new ReceiveWindow(stream, path, budget))
+    if (isWindowedStream(stream)) windows.set(stream, new ReceiveWindow(stream, path, budget, known.decoder))
     return stream
   }
   return true
@@ -110,7 +113,9 @@ class ReceiveWindow {
   /** Bytes that this stream has taken from the budget. */
   #borrowed = 0
 
-  constructor (private readonly stream: WindowedStream, readonly path: Path, private readonly budget: WindowBudget) {
+  constructor (
+    private readonly stream: WindowedStream, readonly path: Path, private readonly budget: WindowBudget, private readonly frames: FrameLimit
+  ) {
     this.#sendUpdate = stream.sendWindowUpdate.bind(stream)
     this.#fixedBytes = stream.maxStreamWindowSize
     this.#counted = stream.recvWindowCapacity
@@ -148,6 +153,7 @@ class ReceiveWindow {
     const wanted = Math.max(arrived.sum(now, path.roundTripMs) - MARGIN_BYTES, 0)
     const extra = this.isAlwaysRead ? wanted : this.#borrow(Math.min(wanted, MAX_RELAYED_WINDOW_BYTES - this.#fixedBytes))
     stream.recvWindow = stream.maxStreamWindowSize = Math.min(this.#fixedBytes + extra, MAX_WINDOW_BYTES)
+    allowFrames(this.frames, stream.recvWindow)
     this.#grant()
   }
 

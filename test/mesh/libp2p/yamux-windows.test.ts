@@ -1,6 +1,7 @@
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { limitFrames } from '../../../src/mesh/libp2p/frame-limit.js'
 import { pace } from '../../../src/mesh/libp2p/send-window.js'
 import { tunedYamux } from '../../../src/mesh/libp2p/tuning.js'
 import { allowWideWindow, roundTripOf } from '../../../src/mesh/libp2p/yamux-windows.js'
@@ -11,7 +12,12 @@ const MIB = 1 << 20
 const HOP = '/libp2p/circuit/relay/0.2.0/hop'
 const block = new Uint8Array(MIB)
 const [{ log }] = multiaddrConnectionPair()
-const newNode = (): StreamMuxerFactory => tunedYamux({ streamOptions: { maxStreamWindowSize: MIB } })()
+
+function newNode (): StreamMuxerFactory {
+  const factory = tunedYamux({ streamOptions: { maxStreamWindowSize: MIB } })()
+  limitFrames([factory])
+  return factory
+}
 
 /** One end of a path with a delay, a rate, and a queue without a limit. */
 class End extends EventTarget {
@@ -84,6 +90,16 @@ describe('the window of a stream', () => {
     const arrived = await flood(transfer, 28, 210)
     expect(arrived[7]).toBeGreaterThan(4)
     expect(windowOf(transfer)).toBe(16 * MIB)
+  })
+
+  it.each([[true, 'open'], [false, 'closed']])('admits a frame over the fixed size only if it has grown (%s)', async (isWide, status) => {
+    const transfer = await open({ frameBytes: MIB / 4 })
+    if (isWide) allowWideWindow(transfer.receiver)
+    await flood(transfer, 8)
+    const header = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1, 0, 0x20, 0, 0)
+    const connection = Object.assign(transfer.path.other, { abort: () => {} })
+    connection.dispatchEvent(Object.assign(new Event('message'), { data: header }))
+    expect(transfer.muxers[1].status).toBe(status)
   })
 
   it.each([2_000, 20_000])('fills a path of %i bytes per ms, and keeps its queue near 1 MiB', async bytesPerMs => {
