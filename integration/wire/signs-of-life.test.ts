@@ -33,21 +33,22 @@ async function plainPeer (host: RaftNode, minor?: number): Promise<Connection> {
   return connection
 }
 
-it('only peers that run raftmesh get signs of life, and only from a node with the patches', async () => {
+it('only peers that run raftmesh get signs of life, with or without the patches', async () => {
   const start = async (patchLibp2p: boolean): Promise<RaftNode> => stopping(await createNode({ listen: ['/ip4/127.0.0.1/tcp/0'], patchLibp2p }))
   const [host, unpatched] = await Promise.all([start(true), start(false)])
   const node = stopping(await createNode({ patchLibp2p: true }))
   const uploads = Object.entries({
     'a node, by its protocols': await node.libp2p.dial(multiaddr(host.addresses()[0])),
     'a client without protocols, by its hello': await plainPeer(host, COMMAND_MINOR),
+    'a client of a node without the patches': await plainPeer(unpatched, COMMAND_MINOR),
     'another client of the command service': await plainPeer(host, 4),
     'another libp2p node': await plainPeer(host),
-    'a client of a node without the patches': await plainPeer(unpatched, COMMAND_MINOR)
+    'another libp2p node, without the patches': await plainPeer(unpatched)
   }).map(([name, connection]) => ({ name, upload: uploader(connection) }))
   const signs = await vi.waitFor(() => {
     const counts = uploads.map(({ upload }) => upload())
-    expect(Math.min(counts[0], counts[1])).toBeGreaterThanOrEqual(3)
+    expect(Math.min(...counts.slice(0, 3))).toBeGreaterThanOrEqual(3)
     return counts
   }, 20_000)
-  expect(uploads.filter((_, i) => signs[i] > 0).map(({ name }) => name)).toEqual(uploads.slice(0, 2).map(({ name }) => name))
+  expect(uploads.filter((_, i) => signs[i] > 0).map(({ name }) => name)).toEqual(uploads.slice(0, 3).map(({ name }) => name))
 })

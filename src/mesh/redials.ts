@@ -1,4 +1,4 @@
-import { bytesReceived } from './libp2p/bytes-received.js'
+import { bytesReceived } from './libp2p/signs-of-life.js'
 import { COMMAND_PROTOCOL, usableConnections } from '../wire/index.js'
 import { PATIENCE } from './peers/connection-monitor.js'
 import type { ConnectionMonitor } from './peers/connection-monitor.js'

@@ -7,10 +7,9 @@ import { DirectPaths } from '../mesh/peers/direct-paths.js'
 import { Introductions } from '../mesh/peers/introductions.js'
 import { watchProgramStreams } from '../mesh/peers/program-streams.js'
 import { PeerDialer } from '../mesh/peers/peer-dialer.js'
-import { bytesReceived } from '../mesh/libp2p/bytes-received.js'
 import { findKads } from '../mesh/libp2p/kad.js'
 import { guardAverages } from '../mesh/libp2p/moving-average.js'
-import { libp2pPatches } from '../mesh/libp2p/patches.js'
+import { bytesReceived, reportSilence, sendSignsOfLife } from '../mesh/libp2p/signs-of-life.js'
 import { MeshArrival } from '../mesh/dht/mesh-arrival.js'
 import { DhtPeers } from '../mesh/dht/dht-peers.js'
 import { isPublicDht, meshDht } from '../mesh/dht/dht-protocol.js'
@@ -34,7 +33,7 @@ import type { Connection, PeerId } from '@libp2p/interface'
 
 export interface Libp2pNetworkInit extends
   Pick<NodeContext, 'components' | 'clock' | 'random' | 'deadlines' | 'scheduler' | 'warn'>,
-  Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints' | 'patchLibp2p'>,
+  Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints'>,
   Pick<IdleConnectionsInit, 'isNeeded' | 'namespaces'> {
   /** Undefined on a libp2p node of the program's own, whose connections raftmesh never closes. */
   readonly ownDht: OwnDht | undefined
@@ -83,9 +82,12 @@ export class Libp2pNetwork implements NodeNetwork {
     const dial = async (peer: PeerId, signal: AbortSignal): Promise<Connection> => await dialer.openAnother(peer, { signal })
     const links = this.links = new LinkManager(dialling, {
       clock, scheduler, random, partial, dialTimeoutMs,
-      checkSilent: async (used, holds, redials) => await monitor.check(used, {
-        kind: 'link', holds, dial: redials ? async signal => await dial(used[0].remotePeer, signal) : undefined
-      }),
+      checkSilent: async (used, holds, redials) => {
+        for (const connection of used) reportSilence(connection)
+        return await monitor.check(used, {
+          kind: 'link', holds, dial: redials ? async signal => await dial(used[0].remotePeer, signal) : undefined
+        })
+      },
       maxFrameBytes: limits.frameBytes,
       maxControlQueueBytes: limits.controlQueueBytes,
       maxLogQueueBytes: limits.logQueueBytes,
@@ -147,9 +149,7 @@ export class Libp2pNetwork implements NodeNetwork {
     stops.of(arrival).start()
   }
 
-  readonly #sendSigns = (connection: Connection): void => {
-    libp2pPatches(this.init.patchLibp2p).sendSignsOfLife(connection, this.init.clock)
-  }
+  readonly #sendSigns = (connection: Connection): void => { sendSignsOfLife(connection, this.init.clock) }
 
   #makeIdleConnections (monitor: ConnectionMonitor): IdleConnections {
     const { components, clock, isNeeded, namespaces } = this.init

@@ -303,7 +303,6 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     }
     const network = new Libp2pNetwork({
       ...shared, advertise, hasDisk, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,
-      patchLibp2p: init.patchLibp2p,
       reservedRelays: () => this.relays?.reservedRelays,
       namespaces: () => this.#hosts.size,
       isNeeded: peer => node.exchange.sharesNamespace(peer.toString()) || [...this.#clients].some(client => client.uses(peer))

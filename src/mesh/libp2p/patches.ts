@@ -1,6 +1,6 @@
 /**
  * All changes that raftmesh makes to the internals of libp2p and its modules, behind one switch: the option `patchLibp2p`. Workarounds
- * that a mesh depends on, such as the repeated identify and the guard of the moving averages, stay on.
+ * that a mesh depends on, such as the limit of frames, the signs of life and the repeated identify, stay on.
  */
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { gateConnections } from './connection-gate.js'
@@ -8,7 +8,6 @@ import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
 import { filterNewPeers, setRefreshInterval } from './kad.js'
 import { portableNoise } from './noise-crypto.js'
 import { onOwnKey } from './own-key.js'
-import { sendSignsOfLife } from './signs-of-life.js'
 import { tunedNoise, tunedYamux } from './tuning.js'
 import type { Libp2p } from '@libp2p/interface'
 
@@ -20,21 +19,18 @@ export interface Libp2pPatches {
   readonly gateConnections?: typeof gateConnections
   /** Absent without the patches: a node then takes every process with its key for itself. */
   readonly onOwnKey?: typeof onOwnKey
-  readonly sendSignsOfLife: typeof sendSignsOfLife
   readonly endAddressTimer: typeof endAddressTimer
   readonly filterNewPeers: typeof filterNewPeers
   readonly setRefreshInterval: typeof setRefreshInterval
 }
 
 const patched: Libp2pPatches = {
-  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateConnections, onOwnKey, sendSignsOfLife, endAddressTimer, filterNewPeers,
-  setRefreshInterval
+  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateConnections, onOwnKey, endAddressTimer, filterNewPeers, setRefreshInterval
 }
 const stock: Libp2pPatches = {
   noise: portableNoise,
   yamux: init => () => new GuardedMuxerFactory(yamux(init)()),
   guardMuxers: () => {},
-  sendSignsOfLife: () => {},
   endAddressTimer: () => {},
   filterNewPeers: () => {},
   setRefreshInterval: () => {}

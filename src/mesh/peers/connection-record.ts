@@ -1,4 +1,4 @@
-import { bytesReceived } from '../libp2p/bytes-received.js'
+import { bytesReceived } from '../libp2p/signs-of-life.js'
 import { probe } from './probe.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Connection } from '@libp2p/interface'

@@ -85,6 +85,12 @@ export class LeaderRoute {
   /** The intermediary, while one is in use. */
   get servedThrough (): PeerId | undefined { return this.#intermediary }
 
+  /** Whether the leader is silent here, and another member reaches it. Raft may still get its heartbeats. May start a search. */
+  get avoidsSilentLeader (): boolean {
+    const leader = this.#leader
+    return leader !== undefined && this.#isSilent(leader) && this.peer?.equals(leader) === false
+  }
+
   /** The peer that gets requests for the leader. Undefined while none is known. Starts a search if that may help. */
   get peer (): PeerId | undefined {
     if (!this.#needsIntermediary) return this.#leader

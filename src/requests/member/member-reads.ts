@@ -124,11 +124,12 @@ export class MemberReads {
     this.#overdue = group && { group, index: group.confirmedReadIndex }
   }
 
-  /** Returns the error for a read, if this member follows a leader but is too far behind it. */
+  /** Returns the error for a read, if this member follows a leader but is too far behind it or cannot reach it. */
   #refusal (): CutOffError | undefined {
     const { namespace, leading, leader } = this.init.member
     if (leading || leader === undefined) return undefined
     if (this.init.openGroup()?.hang !== undefined) return new CutOffError(`The state machine of ${namespace} hangs here: ask another`)
+    if (this.init.route.avoidsSilentLeader) return new CutOffError(`This member of ${namespace} cannot reach its leader: ask another`)
     const fault = this.diskFault
     if (fault !== undefined) return new CutOffError(`The disk of this member of ${namespace} is ${fault}, so it falls behind: ask another`)
     return this.#isFarBehind ? new CutOffError(`This member of ${namespace} is still catching up with its leader`) : undefined

@@ -22,6 +22,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
   let clock: ManualClock
   let route: LeaderRoute
   let takesIds: boolean
+  let isSilent: boolean
   let cutOffAtLoss: boolean[]
   /** The peers that respond to requests, with their cluster ids. */
   let answering: Map<PeerId, Uint8Array>
@@ -29,7 +30,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
 
   beforeEach(() => {
     clock = new ManualClock()
-    takesIds = false
+    takesIds = isSilent = false
     cutOffAtLoss = []
     answering = new Map([[other, CLUSTER]])
     member = {
@@ -49,6 +50,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
         deadlines: new Deadlines(clock),
         random: () => 0,
         port: {
+          watch: { isSilent: () => isSilent, probeSoon: () => {}, during: async (_, response) => await response },
           request: async (peer: PeerId, body: RequestBody) => {
             const clusterId = [...answering].find(([id]) => id.equals(peer))?.[1]
             if (clusterId === undefined) throw lost
@@ -70,6 +72,18 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
       await clock.advance(100)
     }
   }
+
+  it.each([
+    ['is silent', true, true, true], ['is not silent', false, true, false], ['is silent, and no other member responds', true, false, false]
+  ])('is avoided by reads only if that helps: it %s', async (_, silent, hasOther, isAvoided) => {
+    isSilent = silent
+    if (!hasOther) answering.clear()
+    await failFor(ELECTION_MS)
+    expect(route.peer).toEqual(leader)
+    await settle()
+    expect(route.peer).toEqual(hasOther ? other : leader)
+    expect(route.avoidsSilentLeader).toBe(isAvoided)
+  })
 
   it('gets requests until an election timeout has passed, and then another member forwards them', async () => {
     await failFor(ELECTION_MS - 100)
