@@ -114,7 +114,11 @@ export async function measureBacklogs (options: BenchOptions, say: (text: string
       const cluster = await node.join('/raft/bench', { bootstrap: { mode: 'force' }, ...keyOption(secrets?.encryptionKey) })
       await cluster.ready()
       const costs = new Map<string, Cost>()
-      for (const [name, step] of Object.entries(story(cluster, size, () => randomValue(options.valueBytes)))) costs.set(name, await costOf(step))
+      for (const [name, step] of Object.entries(story(cluster, size, () => randomValue(options.valueBytes)))) {
+        const cost = await costOf(step)
+        costs.set(name, cost)
+        say(`${name}: ${figure(cost.units)} times ${figure(cost.cpuUs)} µs`)
+      }
       return costs
     } finally {
       await rm(dataDir, { recursive: true, force: true })
