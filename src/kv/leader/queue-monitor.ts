@@ -43,7 +43,7 @@ export class QueueMonitor {
   #knownSince: number
   readonly #startedAt: number
   /** The monitored queues, with their backlogs if those are up to date. A queue keeps its slot until it is deleted. */
-  readonly #backlogs = new Map<string, Backlog | undefined>()
+  readonly #backlogs = new Map<string, Promise<Backlog> | undefined>()
   #mustList = true
   /** Whether the namespace has more queues than the monitor follows. */
   #hasOthers = false
@@ -68,7 +68,7 @@ export class QueueMonitor {
   }
 
   async waitsOf (name: string): Promise<QueueWaits> {
-    const { unattendedMs, oldestReadyMs } = this.#view(name, await readBacklog(this.state, name, this.#startedAt))
+    const { unattendedMs, oldestReadyMs } = this.#view(name, await this.#backlogOf(name))
     return { unattendedFor: unattendedMs, oldestReadyFor: ifNotable(oldestReadyMs) }
   }
 
@@ -87,16 +87,26 @@ export class QueueMonitor {
 
   async #read (): Promise<QueueReading[]> {
     const changed = this.#changed = new Set<string>()
-    const backlogs = this.#backlogs
     if (this.#mustList) await this.#list(changed)
     const readings: QueueReading[] = []
-    for (const [name, known] of [...backlogs]) {
+    for (const [name, known] of [...this.#backlogs]) {
       if (known === undefined && this.share.isOver) await this.share.turn()
-      const backlog = known ?? await readBacklog(this.state, name, this.#startedAt)
-      if (!changed.has(name)) backlogs.set(name, backlog)
-      readings.push(this.#view(name, backlog))
+      readings.push(this.#view(name, await (known ?? this.#backlogOf(name))))
     }
     return readings
+  }
+
+  /** All callers share one reading until the queue changes, because it takes a scan for each priority. */
+  async #backlogOf (name: string): Promise<Backlog> {
+    const backlogs = this.#backlogs
+    const reading = backlogs.get(name) ?? readBacklog(this.state, name, this.#startedAt)
+    if (backlogs.has(name)) backlogs.set(name, reading)
+    try {
+      return await reading
+    } catch (error) {
+      if (backlogs.get(name) === reading) backlogs.set(name, undefined)
+      throw error
+    }
   }
 
   async #list (changed: ReadonlySet<string>): Promise<void> {

@@ -125,6 +125,19 @@ describe('the monitor of queues', () => {
     expect([names.length, names.includes('q'), names.includes('a0')]).toEqual([1_000, true, false])
   })
 
+  it('scans the priorities once for all counts of an unchanged queue, and again after a change', async () => {
+    await world.run(queue.pushMany(Array.from({ length: 20 }, (_, i) => ({ value: '', priority: i + 1 }))))
+    const scans = vi.spyOn(world.group.kv, 'rows')
+    await world.advance(30_000)
+    scans.mockClear()
+    const all = await world.run(Promise.all(Array.from({ length: 10 }, async () => await queue.counts())))
+    expect(all.map(({ oldestReadyFor }) => oldestReadyFor)).toEqual(Array(10).fill(about(30)))
+    expect(scans.mock.calls.length).toBeLessThan(2 * 20)
+    await world.run(queue.purge())
+    await world.run(queue.push('new'))
+    expect((await world.run(queue.counts())).oldestReadyFor).toBeUndefined()
+  })
+
   it('reads no row of an unchanged queue, and follows queues that come and go', async () => {
     const { queues, kv } = world.group
     await queues.read()
