@@ -1,5 +1,6 @@
 // @ts-check
 // The changes that scripts/generate-protobuf.js makes to the code of protons.
+import { boundMessages } from './bound-protobuf.js'
 
 /**
  * `needs` matches a schema for which protons writes the code to change. Without it, every schema has such code.
@@ -25,7 +26,11 @@ const rewrites = [
   { name: 'no streaming decoders', find: /\n {6}}, function \* \(reader[\s\S]*?\n {6}}\)\n/g, replace: '\n      })\n' },
   { name: 'no event types', find: /\n {2}export interface \w+FieldEvent {[\s\S]*?\n {2}}\n/g, replace: '' },
   { name: 'no stream functions', find: /\n {2}export function stream [\s\S]*?\n {2}}\n/g, replace: '' },
-  { name: 'no import of streamMessage', find: /, streamMessage }/, replace: ' }' }
+  { name: 'no import of streamMessage', find: /, streamMessage }/, replace: ' }' },
+  // The limits of lists come from the schema, and not from the caller.
+  { name: 'no limits for nested messages', find: /, {\n +limits: .*\n +}\)/g, replace: ')' },
+  { name: 'no options of decode', find: /, opts\?: DecodeOptions<\w+>(.*\n.*), opts\)/g, replace: '$1)' },
+  { name: 'no import of DecodeOptions', find: /, DecodeOptions }/, replace: ' }' }
 ]
 
 /** The schemas of the link and the command stream, whose frames are on the path of every call. */
@@ -48,11 +53,11 @@ const FROM_VARINT = {
 const frameRewrites = [
   {
     name: 'imports for frames',
-    find: /import {.*} from 'protons-runtime'\nimport type { Codec, DecodeOptions }(.*\n)import type { Uint8ArrayList }.*\n/,
+    find: /import {.*} from 'protons-runtime'\nimport type { Codec }.*\nimport type { Uint8ArrayList }.*\n/,
     replace: `import { FrameReader, mapEnum } from '../../stream/reader.js'
 import { encodeFrame } from '../../stream/writer.js'
 import type { FrameWriter } from '../../stream/writer.js'
-import type { DecodeOptions }$1`
+`
   },
   { name: 'no codecs of enums', find: /export namespace \w+ {\n {2}let _codec\n.*\n.*enumeration<.*\n {2}}\n}\n\n/g, replace: '', needs: ENUMS },
   { name: 'no lengths in messages', find: /\n+ +if \(opts\.lengthDelimited !== false\) {\n.*\n +}/g, replace: '' },
@@ -60,17 +65,17 @@ import type { DecodeOptions }$1`
     name: 'functions for codecs',
     find: / {2}let _codec: Codec<(\w+)>\n\n.*\n.*\n.*\(obj, w, opts = {}\) => {\n+?([^]*?) {6}}, \(reader, length, opts = {}\) => {\n([^]*?) {6}}\)\n {4}}\n\n {4}return _codec\n/g,
     replace: (_, type, write, read) => `  export function write (obj: Partial<${type}>, w: FrameWriter): void {\n${outdent(write)}  }\n\n` +
-      `  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<${type}>['limits']): ${type} {\n${outdent(read)}`
+      `  export function read (reader: FrameReader, end: number): ${type} {\n${outdent(read)}`
   },
   { name: 'encode', find: /encodeMessage\(obj, (\w+)\.codec\(\)\)/g, replace: 'encodeFrame($1, obj).slice()' },
-  { name: 'decode', find: / \| Uint8ArrayList(.*\n +return )decodeMessage\(buf, (\w+)\.codec\(\), opts\)/g, replace: '$1$2.read(new FrameReader(buf), buf.length, opts?.limits)' },
-  { name: 'read nested messages', find: /\.codec\(\)\.decode\(reader, reader\.uint32\(\), {\n +limits: (.*)\n +}\)/g, replace: '.read(reader, reader.enter(), $1)' },
+  { name: 'decode', find: / \| Uint8ArrayList(.*\n +return )decodeMessage\(buf, (\w+)\.codec\(\)\)/g, replace: '$1$2.read(new FrameReader(buf), buf.length)' },
+  { name: 'read nested messages', find: /\.codec\(\)\.decode\(reader, reader\.uint32\(\)\)/g, replace: '.read(reader, reader.enter())' },
   { name: 'read enums', find: /(\w+)\.codec\(\)\.decode\(reader\)/g, replace: `mapEnum(__$1Values, ${VARINT})`, needs: ENUMS },
   { name: 'read whole fields', find: / +const end = .*\n\n(.*\n) +const tag = .*\n\n( +)switch \(tag >>> 3\)/g, replace: '$1$2switch (reader.next(end))' },
   { name: 'no skipping', find: / +default: {\n +reader\.skipType.*\n +break\n +}\n/g, replace: '' },
   { name: 'read numbers', find: /reader\.(uint64Number|uint32|bool|sint32)\(\)/g, replace: (_, type) => FROM_VARINT[type] },
-  { name: 'limits', find: /opts\.limits/g, replace: 'limits' },
   { name: 'errors of limits', find: /new MaxLengthError/g, replace: 'new RangeError' },
+  { name: 'count elements', find: /^( +)obj\.\w+\.push\(/gm, replace: '$1reader.count()\n$&' },
   {
     name: 'write nested messages and enums',
     find: /w\.uint32\((\d+)\)\n +(\w+)\.codec\(\)\.encode\((.*), w\)/g,
@@ -87,7 +92,7 @@ import type { DecodeOptions }$1`
 const outdent = lines => lines.replace(/^\n+/, '').replace(/^ {4}/gm, '')
 
 /** A call that FrameWriter or FrameReader does not have, as for a new type of field. */
-const UNKNOWN_CALL = /\bw\.(?!varint|bytes|string|message)\w+\(|\breader\.(?!next|bytes|string|enter|wrongType)\w+\(|\.codec\(\)/
+const UNKNOWN_CALL = /\bw\.(?!varint|bytes|string|message)\w+\(|\breader\.(?!next|count|bytes|string|enter|wrongType)\w+\(|\.codec\(\)/
 
 /**
  * Returns the changed code. Throws if a rewrite does not match, because a new version of protons would otherwise undo it unnoticed.
@@ -106,5 +111,5 @@ export function rewrite (code, schema) {
   }
   const unknown = hasFrames ? UNKNOWN_CALL.exec(code) : null
   if (unknown !== null) throw new Error(`The code for ${schema.path} calls ${unknown[0]}: add that type of field to scripts/rewrite-protobuf.js`)
-  return code
+  return boundMessages(code, schema)
 }

@@ -131,7 +131,7 @@ describe('command service', () => {
 
   it('an invalid response of a handler fails only its request or its stream', async () => {
     await serve(async request => {
-      if (string(request.get?.key) === 'sized') return { got: { found: true, value: undefined as unknown as Uint8Array } }
+      if (string(request.get?.key) === 'sized') return { rowList: { rows: [undefined as never], more: false } }
       return { index: { index: -1 } }
     })
     const all = connections()

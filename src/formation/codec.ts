@@ -4,8 +4,7 @@ import { FormationError, MalformedFrameError, ProtocolVersionError, StoreCorrupt
 import { decoding } from '../wire/stream/checks.js'
 import { checkedIncarnation, isIncarnation } from '../wire/link/member-id.js'
 import { FormationRecord as RecordPb, FormationView as ViewPb, Vote as VotePb } from './pb/formation.js'
-import { MAX_CONTACTS } from './pure/core.js'
-import { MAX_ATTEMPT, MAX_FOUNDERS } from './pure/proposal.js'
+import { MAX_ATTEMPT } from './pure/proposal.js'
 import type { Proposal as ProposalPb } from './pb/formation.js'
 import type { FormationRecord, Proposal, Vote } from './pure/proposal.js'
 import type { PeerView } from './pure/view.js'
@@ -52,8 +51,7 @@ export function decodeView (bytes: Uint8Array): PeerView {
       `a formation message has ${bytes.length} bytes, over the limit of ${MAX_VIEW_BYTES}: the peer sent an invalid message`
     )
   }
-  const limits = { contacts: MAX_CONTACTS, promise: { founders: MAX_FOUNDERS } }
-  const pb = decoding('a formation message', () => ViewPb.decode(bytes, { limits }))
+  const pb = decoding('a formation message', () => ViewPb.decode(bytes))
   if (pb.version !== VIEW_VERSION) {
     throw new ProtocolVersionError(
       `the peer uses version ${pb.version} of the formation protocol, this node version ${VIEW_VERSION}: run the same release on all nodes`
@@ -93,7 +91,7 @@ export function encodeRecord (record: FormationRecord): Uint8Array {
 export function decodeRecord (bytes: Uint8Array, namespace: string): FormationRecord {
   let version
   try {
-    const pb = RecordPb.decode(bytes, { limits: { promise: { founders: MAX_FOUNDERS } } })
+    const pb = RecordPb.decode(bytes)
     version = pb.version
     if (version === VERSION && isIncarnation(pb.incarnation)) return { incarnation: pb.incarnation, ...checkPromise(pb) }
   } catch (cause) {

@@ -13,7 +13,6 @@ const NONCE_BYTES = 16
 const MAX_BODY_BYTES = 16 * 1024
 const MAX_KEY_BYTES = 4 * 1024
 const MAX_SIGNATURE_BYTES = 1_024
-const MAX_ADDRESSES = 32
 const MAX_ADDRESS_LENGTH = 512
 const MAX_NAMESPACE_LENGTH = 255
 
@@ -36,7 +35,7 @@ export async function signJoin (
     incarnation: claim.incarnation,
     voter: claim.voter,
     // A few addresses are enough to reach the node.
-    addresses: claim.addresses.filter(address => address.length <= MAX_ADDRESS_LENGTH).slice(0, MAX_ADDRESSES),
+    addresses: claim.addresses.filter(address => address.length <= MAX_ADDRESS_LENGTH).slice(0, JoinBody.limits.addresses),
     nonce: new Uint8Array(randomBytes(NONCE_BYTES)),
     configurationIndex: claim.configurationIndex,
     byHand: claim.byHand === true,
@@ -54,7 +53,7 @@ export async function signJoin (
 export async function verifyJoin (join: SignedJoin, group: { namespace: string, clusterId: Uint8Array }): Promise<JoinClaim> {
   const { body, publicKey: key, signature } = join
   check(body.length <= MAX_BODY_BYTES && key.length <= MAX_KEY_BYTES && signature.length <= MAX_SIGNATURE_BYTES, 'is too long')
-  const claim = decoding('a join request', () => JoinBody.decode(join.body, { limits: { addresses: MAX_ADDRESSES } }))
+  const claim = decoding('a join request', () => JoinBody.decode(join.body))
   check(claim.nonce.length === NONCE_BYTES, `has a nonce of ${claim.nonce.length} bytes`)
   check(claim.clusterId.length === 32, `has a cluster id of ${claim.clusterId.length} bytes`)
   const isShort = claim.namespace.length <= MAX_NAMESPACE_LENGTH && claim.addresses.every(address => address.length <= MAX_ADDRESS_LENGTH)

@@ -38,7 +38,7 @@ import { MAX_PAGE, PAGE } from '../../src/requests/handle/kv-operations.js'
 import { MAX_ADDRESSES, MAX_RECORD_BYTES } from '../../src/mesh/peers/peer-record.js'
 import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../../src/base/size-limits.js'
 import { CHUNK_BYTES, MAX_CHUNKS } from '../../src/storage/group/chunks.js'
-import { MAX_ELEMENTS } from '../../src/wire/command/commands.js'
+import { MAX_FRAME_VALUES } from '../../src/wire/stream/reader.js'
 import { MAX_FRAME_ENTRIES } from '../../src/wire/link/messages.js'
 import { numbersIn, page } from './tables.js'
 
@@ -126,7 +126,7 @@ const inner: Rows = [
   ['one stored row', MAX_ROW_BYTES],
   ['one revision', MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS],
 
-  ['elements of all lists', MAX_ELEMENTS, MAX_FRAME_ENTRIES],
+  ['[values]', MAX_FRAME_VALUES, MAX_FRAME_ENTRIES],
   ['addresses', MAX_ADDRESSES, MAX_RECORD_BYTES],
 
   ['JSON in a body', BODY_SHAPE.depth, BODY_SHAPE.fields, BODY_SHAPE.values],

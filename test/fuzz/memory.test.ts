@@ -80,6 +80,6 @@ describe('the memory for a frame', () => {
     expect(heldForEachByte(decoder, bytes) * bytes.length).toBeLessThanOrEqual(HELD_AT_MOST)
     const decode = (): unknown => wireDecoders.find(of => of.name === decoder)?.decode(bytes)
     if (what.includes('in all') || what.includes('as many empty')) expect(decode).not.toThrow()
-    else expect(decode).toThrow(/elements together|more than 262144 log entries/)
+    else expect(decode).toThrow(/more than 524288 values|more than 262144 log entries/)
   })
 })

@@ -94,7 +94,7 @@ describe('a request', () => {
   // The limit of a stream uses this estimate, so it must not be too low.
   const isCounted = (r: Request): void => {
     const bytes = encodeFrame(CommandFrame, { requests: [r], responses: [], cancels: [] })
-    expect(bytes.length).toBeLessThanOrEqual(requestBytes(r) + 2 * r.namespace.length)
+    expect(bytes.length).toBeLessThanOrEqual(requestBytes(r))
   }
 
   it('has no more bytes than the estimate says', async () => {

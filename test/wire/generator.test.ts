@@ -24,6 +24,11 @@ describe('the rewrites of generated code', () => {
     expect(`// @ts-nocheck\n${rewrite(generated, schema)}`).toBe(readFileSync('src/wire/command/pb/command.ts', 'utf8'))
   })
 
+  it('fail for a field that they cannot bound', () => {
+    const text = schema.text.replace('repeated Request requests', 'map<string, Request> requests')
+    expect(() => rewrite(generated, { path, text })).toThrow('Cannot bound CommandFrame')
+  })
+
   it.each([
     ['Uint8Array<ArrayBuffer>', 'any buffer'],
     ['alloc as', 'no import of alloc'],

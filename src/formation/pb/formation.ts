@@ -1,6 +1,6 @@
 // @ts-nocheck
 import { decodeMessage, encodeMessage, enumeration, MaxLengthError, message } from 'protons-runtime'
-import type { Codec, DecodeOptions } from 'protons-runtime'
+import type { Codec } from 'protons-runtime'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
 const noBytes = new Uint8Array(0)
@@ -24,6 +24,8 @@ export interface FormationView {
 }
 
 export namespace FormationView {
+  export const limits = { contacts: 256 }
+
   let _codec: Codec<FormationView>
 
   export const codec = (): Codec<FormationView> => {
@@ -142,13 +144,11 @@ export namespace FormationView {
               break
             }
             case 4: {
-              if (opts.limits?.contacts != null && obj.contacts.length === opts.limits.contacts) {
-                throw new MaxLengthError('Decode error - repeated field "contacts" had too many elements')
+              if (obj.contacts.length === limits.contacts) {
+                throw new MaxLengthError(`FormationView.contacts has too many elements, the limit is ${limits.contacts}`)
               }
 
-              obj.contacts.push(Contact.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.contacts$
-              }))
+              obj.contacts.push(Contact.codec().decode(reader, reader.uint32()))
               break
             }
             case 7: {
@@ -156,9 +156,7 @@ export namespace FormationView {
               break
             }
             case 8: {
-              obj.promise = Proposal.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.promise
-              })
+              obj.promise = Proposal.codec().decode(reader, reader.uint32())
               break
             }
             case 9: {
@@ -215,8 +213,8 @@ export namespace FormationView {
     return encodeMessage(obj, FormationView.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<FormationView>): FormationView {
-    return decodeMessage(buf, FormationView.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): FormationView {
+    return decodeMessage(buf, FormationView.codec())
   }
 }
 
@@ -314,8 +312,8 @@ export namespace Contact {
     return encodeMessage(obj, Contact.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Contact>): Contact {
-    return decodeMessage(buf, Contact.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): Contact {
+    return decodeMessage(buf, Contact.codec())
   }
 }
 
@@ -329,6 +327,8 @@ export interface Proposal {
 }
 
 export namespace Proposal {
+  export const limits = { founders: 64 }
+
   let _codec: Codec<Proposal>
 
   export const codec = (): Codec<Proposal> => {
@@ -395,8 +395,8 @@ export namespace Proposal {
               break
             }
             case 3: {
-              if (opts.limits?.founders != null && obj.founders.length === opts.limits.founders) {
-                throw new MaxLengthError('Decode error - repeated field "founders" had too many elements')
+              if (obj.founders.length === limits.founders) {
+                throw new MaxLengthError(`Proposal.founders has too many elements, the limit is ${limits.founders}`)
               }
 
               obj.founders.push(reader.string())
@@ -432,8 +432,8 @@ export namespace Proposal {
     return encodeMessage(obj, Proposal.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Proposal>): Proposal {
-    return decodeMessage(buf, Proposal.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): Proposal {
+    return decodeMessage(buf, Proposal.codec())
   }
 }
 
@@ -509,9 +509,7 @@ export namespace FormationRecord {
               break
             }
             case 4: {
-              obj.promise = Proposal.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.promise
-              })
+              obj.promise = Proposal.codec().decode(reader, reader.uint32())
               break
             }
             case 11: {
@@ -536,7 +534,7 @@ export namespace FormationRecord {
     return encodeMessage(obj, FormationRecord.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<FormationRecord>): FormationRecord {
-    return decodeMessage(buf, FormationRecord.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): FormationRecord {
+    return decodeMessage(buf, FormationRecord.codec())
   }
 }

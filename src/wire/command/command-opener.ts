@@ -2,6 +2,7 @@ import { EncryptionKeyError, MalformedFrameError, UnknownNamespaceError } from '
 import { keyName } from '../stream/stream-seal.js'
 import { servesOnlyItsMachine } from '../stream/errors.js'
 import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
+import type { FrameBudget } from '../stream/reader.js'
 import type { CommandSeal } from './command-seal.js'
 import type { CommandFrame, SealedCommands } from './pb/command.js'
 
@@ -49,7 +50,7 @@ const MAX_NAMESPACE = 255
  * Opens a sealed box of requests, or returns why it is refused. Throws MalformedFrameError if it is broken. The stream must then be closed.
  */
 export function openCommands (
-  box: SealedCommands, seal: CommandSeal | undefined, self: string, keys: NamespaceKeys
+  box: SealedCommands, seal: CommandSeal | undefined, self: string, keys: NamespaceKeys, budget: FrameBudget
 ): { frame: CommandFrame, envelope: Envelope } | SealRejection | UnknownNamespaceError {
   const { namespace } = box
   // The refusal contains the name, so a peer must not choose its length.
@@ -75,5 +76,5 @@ export function openCommands (
     return { reason: 'other key', error }
   }
   if (seal === undefined) throw new MalformedFrameError('the peer sent a sealed box, but no salt in its hello')
-  return { frame: seal.open(box, key), envelope: { namespace, ring, keyId } }
+  return { frame: seal.open(box, key, budget), envelope: { namespace, ring, keyId } }
 }

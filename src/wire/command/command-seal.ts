@@ -5,6 +5,7 @@ import { releaseBoxes, StreamSeal } from '../stream/stream-seal.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { EncryptionKey } from '../../crypto/index.js'
 import type { Request, Response, Sealed, SealedCommands } from './pb/command.js'
+import type { FrameBudget } from '../stream/reader.js'
 import type { StreamSealInit } from '../stream/stream-seal.js'
 
 /** The most bytes that sealing adds to a frame for each request or response. In the worst case, each has a box of its own. */
@@ -27,8 +28,8 @@ export class CommandSeal {
   }
 
   /** Opens a sealed box. Throws MalformedFrameError if it is broken. The stream must then be closed. */
-  open (box: SealedCommands, key: EncryptionKey): CommandFrame {
-    const frame = decodeCommandFrame(this.#stream.open(box.namespace, key, box))
+  open (box: SealedCommands, key: EncryptionKey, budget?: FrameBudget): CommandFrame {
+    const frame = decodeCommandFrame(this.#stream.open(box.namespace, key, box), budget)
     if (frame.sealed !== undefined || frame.hello !== undefined) {
       throw new MalformedFrameError(`a sealed box of ${box.namespace} contains more than the commands of that namespace`)
     }

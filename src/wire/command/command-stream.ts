@@ -14,13 +14,16 @@ import {
 import { FramedStream } from '../stream/framed-stream.js'
 import { withHint } from './hints.js'
 import { Outbox } from './outbox.js'
+import { Request } from './pb/command.js'
+import { frameBudget } from '../stream/reader.js'
 import { RequestTurns } from './request-turns.js'
+import type { FrameBudget } from '../stream/reader.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Scheduler } from '../../scheduling/scheduler.js'
 import type { Envelope, NamespaceKeys, SealRejection } from './command-opener.js'
-import type { BoxRefusal, CommandFrame, Failure, Request, Response, SealedCommands } from './pb/command.js'
+import type { BoxRefusal, CommandFrame, Failure, Response, SealedCommands } from './pb/command.js'
 
 /** Where a request came from, and when to stop working on it. */
 export interface RequestContext {
@@ -117,7 +120,8 @@ export class CommandStream {
   }
 
   #onFrame (bytes: Uint8Array): void {
-    const frame = decodeCommandFrame(bytes)
+    const budget = frameBudget()
+    const frame = decodeCommandFrame(bytes, budget)
     if (!this.#helloReceived) {
       try {
         this.#onHello(checkCommandHello(frame))
@@ -134,7 +138,7 @@ export class CommandStream {
       this.#isTooOld = minor > DOCUMENTED_MINOR && minor < LEAST_COMMAND_MINOR
     }
     this.#serve(frame, undefined)
-    for (const box of frame.sealed?.boxes ?? []) this.#onBox(box)
+    for (const box of frame.sealed?.boxes ?? []) this.#onBox(box, budget)
   }
 
   #onHello (openerSalt: Uint8Array | undefined): void {
@@ -143,8 +147,8 @@ export class CommandStream {
     if (openerSalt !== undefined) this.#seal = new CommandSeal({ ...ends, openerSalt, acceptorSalt: salt })
   }
 
-  #onBox (box: SealedCommands): void {
-    const opened = openCommands(box, this.#seal, this.init.self, this.init.keys)
+  #onBox (box: SealedCommands, budget: FrameBudget): void {
+    const opened = openCommands(box, this.#seal, this.init.self, this.init.keys, budget)
     if ('frame' in opened) {
       this.#serve(opened.frame, opened.envelope)
       return
@@ -183,7 +187,8 @@ export class CommandStream {
     }
     const context = new Context(this.peer, envelope)
     this.#contexts.set(request.id, context)
-    copyBytes(request)
+    // A value in the log or store, or a request that waits for a long time, would otherwise keep the whole frame in memory.
+    Request.replaceBytes(request, unshared)
     if (isRenewal(request) || this.#turns?.mustWait(namespace, isBurst) !== true) this.#begin(request, context, size)
     else this.#turns.add(namespace, () => { this.#begin(request, context, size) })
   }
@@ -293,10 +298,8 @@ export class CommandStream {
       return responseBytes(response)
     } catch (err) {
       this.init.onError(`a handler returned an invalid response: ${asError(err).stack}`)
+      for (const field in response) if (field !== 'id') Reflect.deleteProperty(response, field)
       response.failure = failureOf(err)
-      response.got = response.gotMany = response.proposed = response.rowList = response.changeList = undefined
-      response.leaseList = response.leaseState = response.messageList = response.waitAnswers = undefined
-      response.memberList = response.peerList = response.stats = response.formation = undefined
       return responseBytes(response)
     }
   }
@@ -327,28 +330,5 @@ class Context implements RequestContext {
     if (this.#reason !== undefined) return
     this.#reason = reason
     this.#controller?.abort(reason)
-  }
-}
-
-/**
- * Copies the request's bytes out of the socket's buffer. Otherwise a value in the log or store, or a request that waits for a long time,
- * would keep the whole frame in memory.
- */
-function copyBytes (request: Request): void {
-  const { get, publish } = request
-  if (get !== undefined) get.key = get.key.slice()
-  if (request.getMany !== undefined) request.getMany.keys = request.getMany.keys.map(key => key.slice())
-  for (const span of [request.scan, request.changes, ...request.updateWaits?.add.map(({ changes }) => changes) ?? []]) {
-    if (span === undefined) continue
-    span.from = span.from.slice()
-    span.to = span.to?.slice()
-    if ('expiredFrom' in span) span.expiredFrom = span.expiredFrom?.slice()
-  }
-  if (publish !== undefined) publish.data = publish.data.slice()
-  if (request.propose !== undefined) request.propose.command = unshared(request.propose.command)
-  if (request.formation !== undefined) request.formation.message = request.formation.message.slice()
-  if (request.join !== undefined) {
-    const { body, publicKey, signature } = request.join
-    request.join = { body: body.slice(), publicKey: publicKey.slice(), signature: signature.slice() }
   }
 }

@@ -27,7 +27,7 @@ const lanes: readonly Lane[] = ['control', 'log', 'snapshot']
 
 export const CLUSTER_ID_BYTES = 32
 /** Maximum number of batches in one frame, and of sealed boxes. */
-export const MAX_BATCHES = 16_384
+export const MAX_BATCHES = LinkFrame.limits.batches
 /** The most bytes that a batch needs besides its body: tags, lengths and the cluster id. */
 export const BATCH_OVERHEAD = 64
 /** The most bytes that sealing adds to a batch: cluster id, key id, sequence, tag, and the tags and lengths of a box. */
@@ -80,11 +80,9 @@ export function encodeChunk (chunk: SnapshotChunk): Uint8Array { return encodeFr
 export function encodeAck (next: number): Uint8Array { return encodeFrame(LinkFrame, { batches: [], ack: { next } }) }
 export function encodeDone (): Uint8Array { return encodeFrame(LinkFrame, { batches: [], done: {} }) }
 
-const LIMITS = { batches: MAX_BATCHES, sealed: { boxes: MAX_BATCHES } }
-
 /** Decodes and checks a frame. Its bodies and chunks are views of `bytes`. Throws MalformedFrameError. */
 export function decodeLinkFrame (bytes: Uint8Array): LinkFrame {
-  const frame = decodeFrame('a link frame', LinkFrame, bytes, LIMITS)
+  const frame = decodeFrame('a link frame', LinkFrame, bytes)
   for (const b of frame.batches) checkClusterId(b.clusterId)
   if (frame.sealed !== undefined) for (const b of frame.sealed.boxes) checkBox(b)
   return frame

@@ -13,7 +13,7 @@ import { LinkSeal, unsealedFrame } from './link-seal.js'
 import { linkCounters } from './link-stats.js'
 import { LogLimit } from '../stream/log-limit.js'
 import { peerOf } from './member-id.js'
-import { decodeGroupMessages, MAX_FRAME_ENTRIES } from './messages.js'
+import { decodeGroupMessages, linkBudget } from './messages.js'
 import { sendSnapshot } from './snapshot-sender.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { unhandle } from '../stream/unhandle.js'
@@ -30,7 +30,7 @@ import type { Batch } from './link-frames.js'
 import type { DroppedBox } from './link-seal.js'
 import type { LinkFrame, SealedBox } from './pb/transport.js'
 import type { SnapshotSealing } from './snapshot-sender.js'
-import type { EntryBudget } from './messages.js'
+import type { LinkBudget } from './messages.js'
 import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from './types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { SnapshotChunk } from '../../storage/types.js'
@@ -346,7 +346,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   #onFrame (frame: LinkFrame, peer: string, seal: LinkSeal | undefined): void {
     const link = this.#link(peer)
     link.heard()
-    const budget = { entries: MAX_FRAME_ENTRIES }
+    const budget = linkBudget()
     for (const batch of frame.batches) {
       const group = this.keyRings.sealed(batch.clusterId)
       if (group === undefined) this.#take(batch, peer, budget)
@@ -356,7 +356,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     if (frame.ping !== undefined) link.peerHolds(frame.ping.holding)
   }
 
-  #onSealed (boxes: readonly SealedBox[], peer: string, seal: LinkSeal | undefined, budget: EntryBudget): void {
+  #onSealed (boxes: readonly SealedBox[], peer: string, seal: LinkSeal | undefined, budget: LinkBudget): void {
     if (seal === undefined) throw new MalformedFrameError('the peer sent a sealed box, but no salt in its hello')
     for (const box of boxes) {
       const opened = seal.open(box)
@@ -371,7 +371,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     if (text !== undefined) this.#warn(`${reason} ${peer}`, text)
   }
 
-  #take (batch: Batch, peer: string, budget: EntryBudget): void {
+  #take (batch: Batch, peer: string, budget: LinkBudget): void {
     const { from, to, messages, unknown, fingerprint } = decodeGroupMessages(batch.body, peer, this.#self, budget)
     this.#counters.messagesIn += messages.length
     this.#counters.unknownKinds += unknown

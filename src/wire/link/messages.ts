@@ -5,17 +5,15 @@ import { blockHeader, decodeBlock, encodeBlock } from '../../raft/block.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { incarnationOf, receivedMemberId } from './member-id.js'
 import { GroupMessages } from './pb/transport.js'
-import { decodeFrame } from '../stream/reader.js'
+import { decodeFrame, MAX_FRAME_VALUES } from '../stream/reader.js'
 import { encodeFrame } from '../stream/writer.js'
+import type { FrameBudget } from '../stream/reader.js'
 import type { RaftMessage } from './pb/transport.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { Append, Entry, MemberId, Message } from '../../raft/types.js'
 
-/**
- * Maximum number of messages of one group in one frame. A normal frame has a few. The limit protects the memory: a frame of 8 MiB could
- * otherwise contain millions of empty messages.
- */
-export const MAX_GROUP_MESSAGES = 65_536
+/** Maximum number of messages of one group in one frame. A normal frame has a few. */
+export const MAX_GROUP_MESSAGES = GroupMessages.limits.messages
 
 /**
  * Maximum number of log entries in one frame. An honest sender never reaches it, because it counts at least 48 bytes for each entry (see
@@ -26,8 +24,10 @@ export const MAX_FRAME_ENTRIES = 262_144
 /** The most bytes that a message takes without its entries. */
 export const MESSAGE_BYTES = 96
 
-/** Number of log entries that may still be decoded from a frame. */
-export interface EntryBudget { entries: number }
+/** The budget of a link frame, with the number of log entries that may still be decoded from it. */
+export interface LinkBudget extends FrameBudget { entries: number }
+
+export const linkBudget = (): LinkBudget => ({ values: MAX_FRAME_VALUES, entries: MAX_FRAME_ENTRIES })
 
 /**
  * Numbers of the message kinds on the wire. Never reuse one. `install-snapshot` has none, because the engine creates it locally when a
@@ -160,10 +160,8 @@ export interface DecodedGroup {
  * Decodes the body of a GroupBatch. `fromPeer` is the authenticated peer id of the connection and `toPeer` that of this node. Neither is
  * read from the frame. All groups of a frame share one `budget`. Large entries may be views of `body`. Throws MalformedFrameError.
  */
-export function decodeGroupMessages (
-  body: Uint8Array, fromPeer: string, toPeer: string, budget: EntryBudget = { entries: MAX_FRAME_ENTRIES }
-): DecodedGroup {
-  const wire = decodeFrame('a group\'s messages', GroupMessages, body, { messages: MAX_GROUP_MESSAGES })
+export function decodeGroupMessages (body: Uint8Array, fromPeer: string, toPeer: string, budget = linkBudget()): DecodedGroup {
+  const wire = decodeFrame('a group\'s messages', GroupMessages, body, budget)
   const from = receivedMemberId(fromPeer, wire.fromIncarnation)
   const to = receivedMemberId(toPeer, wire.toIncarnation)
   const messages: Message[] = []
@@ -177,7 +175,7 @@ export function decodeGroupMessages (
   return { from, to, messages, unknown, fingerprint: index === 0 ? undefined : { index, value: wire.fingerprint } }
 }
 
-function fromWire (m: RaftMessage, from: MemberId, to: MemberId, budget: EntryBudget): Message | undefined {
+function fromWire (m: RaftMessage, from: MemberId, to: MemberId, budget: LinkBudget): Message | undefined {
   const type = byKind.get(m.kind)
   if (type === undefined) {
     if (m.kind === 0) throw new MalformedFrameError('a message has no kind')
@@ -242,7 +240,7 @@ function logEnd (m: RaftMessage, type: string): { lastIndex: number, lastTerm: n
   return { lastIndex, lastTerm }
 }
 
-function decodeAppend (m: RaftMessage, from: MemberId, to: MemberId, term: number, budget: EntryBudget): Append {
+function decodeAppend (m: RaftMessage, from: MemberId, to: MemberId, term: number, budget: LinkBudget): Append {
   const prevIndex = checkedInteger(m.index, 'previous index of append')
   const prevTerm = checkedInteger(m.logTerm, 'previous term of append')
   const commit = checkedInteger(m.commit, 'commit of append')
@@ -252,7 +250,7 @@ function decodeAppend (m: RaftMessage, from: MemberId, to: MemberId, term: numbe
   return { type: 'append', from, to, term, prevIndex, prevTerm, entries, commit }
 }
 
-function decodeEntries (block: Uint8Array, budget: EntryBudget): Entry[] {
+function decodeEntries (block: Uint8Array, budget: LinkBudget): Entry[] {
   budget.entries -= blockHeader(block).count
   if (budget.entries < 0) throw new MalformedFrameError(`a frame has more than ${MAX_FRAME_ENTRIES} log entries`)
   // The block is a view of a socket's buffer, and the log keeps its entries in memory.

@@ -1,13 +1,24 @@
 import { MAX_VARINT_BYTES } from '../../base/varint.js'
 import { unreadable } from './checks.js'
 
-/** A message type of the generated code. `limits` has the most elements of each list. */
-interface Readable<T, Limits> { read: (reader: FrameReader, end: number, limits?: Limits) => T }
+/** Maximum number of values in a frame. Each message, string, byte array and element of a list is one, so a message in a list is two. */
+export const MAX_FRAME_VALUES = 524_288
+
+/**
+ * Number of values that may still be decoded from a frame, and from the messages that its bytes contain. The limits of single lists are
+ * not enough, because lists contain lists: a value of two bytes takes about a hundred when it is decoded.
+ */
+export interface FrameBudget { values: number }
+
+export const frameBudget = (): FrameBudget => ({ values: MAX_FRAME_VALUES })
+
+/** A message type of the generated code. */
+interface Readable<T> { read: (reader: FrameReader, end: number) => T }
 
 /** Decodes a message, whose `bytes` fields are views of `bytes`. Throws a MalformedFrameError that names `what`. */
-export function decodeFrame<T, Limits> (what: string, type: Readable<T, Limits>, bytes: Uint8Array, limits: NoInfer<Limits>): T {
+export function decodeFrame<T> (what: string, type: Readable<T>, bytes: Uint8Array, budget?: FrameBudget): T {
   try {
-    return type.read(new FrameReader(bytes), bytes.length, limits)
+    return type.read(new FrameReader(bytes, budget), bytes.length)
   } catch (err) {
     throw unreadable(what, err)
   }
@@ -23,7 +34,7 @@ const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /**
  * Reads protobuf fields for the generated code. Each step passes a whole field, so unknown fields need no code. Its methods throw
- * RangeError if the bytes are not valid.
+ * RangeError if the bytes are not valid, or exceed the budget.
  */
 export class FrameReader {
   /** Where the next field begins. */
@@ -33,8 +44,17 @@ export class FrameReader {
   /** Where the content of the present field begins, if it has a length. */
   #from = -1
   readonly #bytes: Uint8Array
+  readonly #budget: FrameBudget
 
-  constructor (bytes: Uint8Array) { this.#bytes = bytes }
+  constructor (bytes: Uint8Array, budget = frameBudget()) {
+    this.#bytes = bytes
+    this.#budget = budget
+  }
+
+  /** Takes one value from the budget. */
+  count (): void {
+    if (--this.#budget.values < 0) throw new RangeError(`the frame has more than ${MAX_FRAME_VALUES} values: send less in one frame`)
+  }
 
   /** Moves on to the next field of a message that ends at `end`. Returns the field's number. */
   next (end: number): number {
@@ -58,26 +78,34 @@ export class FrameReader {
   }
 
   /** Returns the present field as a view. */
-  bytes (): Uint8Array { return this.#from < 0 ? this.wrongType() : this.#bytes.subarray(this.#from, this.pos) }
+  bytes (): Uint8Array {
+    this.#takeContent()
+    return this.#bytes.subarray(this.#from, this.pos)
+  }
 
   string (): string {
-    if (this.#from < 0) this.wrongType()
+    this.#takeContent()
     // Most strings are names. If they are short and ASCII, this loop is cheaper than a call into native code.
     const codes: number[] = []
     const end = Math.min(this.pos, this.#from + SHORT_TEXT)
     for (let at = this.#from; at < end && this.#bytes[at] < 0x80; at++) codes.push(this.#bytes[at])
-    return codes.length === this.pos - this.#from ? String.fromCharCode(...codes) : utf8.decode(this.bytes())
+    return codes.length === this.pos - this.#from ? String.fromCharCode(...codes) : utf8.decode(this.#bytes.subarray(this.#from, this.pos))
   }
 
   /** Goes back to the first field of the present one, which is a message. Returns where it ends. */
   enter (): number {
-    if (this.#from < 0) this.wrongType()
+    this.#takeContent()
     const end = this.pos
     this.pos = this.#from
     return end
   }
 
   wrongType (): never { throw new RangeError(`the field before offset ${this.pos} has the wrong wire type, or is over 2^53`) }
+
+  #takeContent (): void {
+    if (this.#from < 0) this.wrongType()
+    this.count()
+  }
 
   #longVarint (): number {
     const limit = Math.min(this.#bytes.length, this.pos + MAX_VARINT_BYTES)

@@ -1,6 +1,6 @@
 // @ts-nocheck
 import { decodeMessage, encodeMessage, enumeration, MaxLengthError, message } from 'protons-runtime'
-import type { Codec, DecodeOptions } from 'protons-runtime'
+import type { Codec } from 'protons-runtime'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
 const noBytes = new Uint8Array(0)
@@ -84,21 +84,15 @@ export namespace HopMessage {
               break
             }
             case 2: {
-              obj.peer = Peer.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.peer
-              })
+              obj.peer = Peer.codec().decode(reader, reader.uint32())
               break
             }
             case 3: {
-              obj.reservation = Reservation.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.reservation
-              })
+              obj.reservation = Reservation.codec().decode(reader, reader.uint32())
               break
             }
             case 4: {
-              obj.limit = Limit.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.limit
-              })
+              obj.limit = Limit.codec().decode(reader, reader.uint32())
               break
             }
             case 5: {
@@ -123,8 +117,8 @@ export namespace HopMessage {
     return encodeMessage(obj, HopMessage.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HopMessage>): HopMessage {
-    return decodeMessage(buf, HopMessage.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): HopMessage {
+    return decodeMessage(buf, HopMessage.codec())
   }
 }
 
@@ -193,9 +187,7 @@ export namespace StopMessage {
               break
             }
             case 2: {
-              obj.peer = Peer.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.peer
-              })
+              obj.peer = Peer.codec().decode(reader, reader.uint32())
               break
             }
             case 4: {
@@ -220,8 +212,8 @@ export namespace StopMessage {
     return encodeMessage(obj, StopMessage.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StopMessage>): StopMessage {
-    return decodeMessage(buf, StopMessage.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): StopMessage {
+    return decodeMessage(buf, StopMessage.codec())
   }
 }
 
@@ -280,8 +272,8 @@ export namespace Peer {
     return encodeMessage(obj, Peer.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Peer>): Peer {
-    return decodeMessage(buf, Peer.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): Peer {
+    return decodeMessage(buf, Peer.codec())
   }
 }
 
@@ -291,6 +283,8 @@ export interface Reservation {
 }
 
 export namespace Reservation {
+  export const limits = { addrs: 65536 }
+
   let _codec: Codec<Reservation>
 
   export const codec = (): Codec<Reservation> => {
@@ -332,8 +326,8 @@ export namespace Reservation {
               break
             }
             case 2: {
-              if (opts.limits?.addrs != null && obj.addrs.length === opts.limits.addrs) {
-                throw new MaxLengthError('Decode error - repeated field "addrs" had too many elements')
+              if (obj.addrs.length === limits.addrs) {
+                throw new MaxLengthError(`Reservation.addrs has too many elements, the limit is ${limits.addrs}`)
               }
 
               obj.addrs.push(reader.bytes())
@@ -357,8 +351,8 @@ export namespace Reservation {
     return encodeMessage(obj, Reservation.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Reservation>): Reservation {
-    return decodeMessage(buf, Reservation.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): Reservation {
+    return decodeMessage(buf, Reservation.codec())
   }
 }
 
@@ -428,8 +422,8 @@ export namespace Limit {
     return encodeMessage(obj, Limit.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Limit>): Limit {
-    return decodeMessage(buf, Limit.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): Limit {
+    return decodeMessage(buf, Limit.codec())
   }
 }
 
@@ -519,7 +513,7 @@ export namespace KeyProofs {
     return encodeMessage(obj, KeyProofs.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KeyProofs>): KeyProofs {
-    return decodeMessage(buf, KeyProofs.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList): KeyProofs {
+    return decodeMessage(buf, KeyProofs.codec())
   }
 }

@@ -4,7 +4,6 @@
 import { FrameReader, mapEnum } from '../../stream/reader.js'
 import { encodeFrame } from '../../stream/writer.js'
 import type { FrameWriter } from '../../stream/writer.js'
-import type { DecodeOptions } from 'protons-runtime'
 
 const noBytes = new Uint8Array(0)
 
@@ -17,6 +16,8 @@ export interface CommandFrame {
 }
 
 export namespace CommandFrame {
+  export const limits = { requests: 16384, responses: 16384, cancels: 16384 }
+
   export function write (obj: Partial<CommandFrame>, w: FrameWriter): void {
     if (obj.requests != null && obj.requests.length > 0) {
       for (const value of obj.requests) {
@@ -45,7 +46,7 @@ export namespace CommandFrame {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CommandFrame>['limits']): CommandFrame {
+  export function read (reader: FrameReader, end: number): CommandFrame {
     const obj: any = {
       requests: [],
       responses: [],
@@ -55,35 +56,38 @@ export namespace CommandFrame {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.requests != null && obj.requests.length === limits.requests) {
-            throw new RangeError('Decode error - repeated field "requests" had too many elements')
+          if (obj.requests.length === limits.requests) {
+            throw new RangeError(`CommandFrame.requests has too many elements, the limit is ${limits.requests}`)
           }
 
-          obj.requests.push(Request.read(reader, reader.enter(), limits?.requests$))
+          reader.count()
+          obj.requests.push(Request.read(reader, reader.enter()))
           break
         }
         case 2: {
-          if (limits?.responses != null && obj.responses.length === limits.responses) {
-            throw new RangeError('Decode error - repeated field "responses" had too many elements')
+          if (obj.responses.length === limits.responses) {
+            throw new RangeError(`CommandFrame.responses has too many elements, the limit is ${limits.responses}`)
           }
 
-          obj.responses.push(Response.read(reader, reader.enter(), limits?.responses$))
+          reader.count()
+          obj.responses.push(Response.read(reader, reader.enter()))
           break
         }
         case 3: {
-          if (limits?.cancels != null && obj.cancels.length === limits.cancels) {
-            throw new RangeError('Decode error - repeated field "cancels" had too many elements')
+          if (obj.cancels.length === limits.cancels) {
+            throw new RangeError(`CommandFrame.cancels has too many elements, the limit is ${limits.cancels}`)
           }
 
+          reader.count()
           obj.cancels.push((reader.varint ?? reader.wrongType()))
           break
         }
         case 4: {
-          obj.hello = Hello.read(reader, reader.enter(), limits?.hello)
+          obj.hello = Hello.read(reader, reader.enter())
           break
         }
         case 5: {
-          obj.sealed = Sealed.read(reader, reader.enter(), limits?.sealed)
+          obj.sealed = Sealed.read(reader, reader.enter())
           break
         }
       }
@@ -96,8 +100,26 @@ export namespace CommandFrame {
     return encodeFrame(CommandFrame, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<CommandFrame>): CommandFrame {
-    return CommandFrame.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): CommandFrame {
+    return CommandFrame.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<CommandFrame>): number {
+    let bytes = 16
+    if (obj.requests != null) for (const value of obj.requests) bytes += 16 + Request.size(value)
+    if (obj.responses != null) for (const value of obj.responses) bytes += 16 + Response.size(value)
+    if (obj.cancels != null) for (const value of obj.cancels) bytes += 16 + 10
+    if (obj.hello != null) bytes += Hello.size(obj.hello)
+    if (obj.sealed != null) bytes += Sealed.size(obj.sealed)
+    return bytes
+  }
+
+  export function replaceBytes (obj: CommandFrame, replace: (bytes: Uint8Array) => Uint8Array): CommandFrame {
+    if (obj.requests != null) for (const value of obj.requests) Request.replaceBytes(value, replace)
+    if (obj.responses != null) for (const value of obj.responses) Response.replaceBytes(value, replace)
+    if (obj.hello != null) Hello.replaceBytes(obj.hello, replace)
+    if (obj.sealed != null) Sealed.replaceBytes(obj.sealed, replace)
+    return obj
   }
 }
 
@@ -122,7 +144,7 @@ export namespace Hello {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Hello>['limits']): Hello {
+  export function read (reader: FrameReader, end: number): Hello {
     const obj: any = {
       major: 0,
       minor: 0
@@ -152,8 +174,21 @@ export namespace Hello {
     return encodeFrame(Hello, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Hello>): Hello {
-    return Hello.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Hello {
+    return Hello.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Hello>): number {
+    let bytes = 16
+    if (obj.major != null) bytes += 10
+    if (obj.minor != null) bytes += 10
+    if (obj.salt != null) bytes += 16 + obj.salt.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: Hello, replace: (bytes: Uint8Array) => Uint8Array): Hello {
+    if (obj.salt != null) obj.salt = replace(obj.salt)
+    return obj
   }
 }
 
@@ -163,6 +198,8 @@ export interface Sealed {
 }
 
 export namespace Sealed {
+  export const limits = { boxes: 16384, refusals: 16384 }
+
   export function write (obj: Partial<Sealed>, w: FrameWriter): void {
     if (obj.boxes != null && obj.boxes.length > 0) {
       for (const value of obj.boxes) {
@@ -177,7 +214,7 @@ export namespace Sealed {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Sealed>['limits']): Sealed {
+  export function read (reader: FrameReader, end: number): Sealed {
     const obj: any = {
       boxes: [],
       refusals: []
@@ -186,19 +223,21 @@ export namespace Sealed {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.boxes != null && obj.boxes.length === limits.boxes) {
-            throw new RangeError('Decode error - repeated field "boxes" had too many elements')
+          if (obj.boxes.length === limits.boxes) {
+            throw new RangeError(`Sealed.boxes has too many elements, the limit is ${limits.boxes}`)
           }
 
-          obj.boxes.push(SealedCommands.read(reader, reader.enter(), limits?.boxes$))
+          reader.count()
+          obj.boxes.push(SealedCommands.read(reader, reader.enter()))
           break
         }
         case 2: {
-          if (limits?.refusals != null && obj.refusals.length === limits.refusals) {
-            throw new RangeError('Decode error - repeated field "refusals" had too many elements')
+          if (obj.refusals.length === limits.refusals) {
+            throw new RangeError(`Sealed.refusals has too many elements, the limit is ${limits.refusals}`)
           }
 
-          obj.refusals.push(BoxRefusal.read(reader, reader.enter(), limits?.refusals$))
+          reader.count()
+          obj.refusals.push(BoxRefusal.read(reader, reader.enter()))
           break
         }
       }
@@ -211,8 +250,21 @@ export namespace Sealed {
     return encodeFrame(Sealed, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Sealed>): Sealed {
-    return Sealed.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Sealed {
+    return Sealed.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Sealed>): number {
+    let bytes = 16
+    if (obj.boxes != null) for (const value of obj.boxes) bytes += 16 + SealedCommands.size(value)
+    if (obj.refusals != null) for (const value of obj.refusals) bytes += 16 + BoxRefusal.size(value)
+    return bytes
+  }
+
+  export function replaceBytes (obj: Sealed, replace: (bytes: Uint8Array) => Uint8Array): Sealed {
+    if (obj.boxes != null) for (const value of obj.boxes) SealedCommands.replaceBytes(value, replace)
+    if (obj.refusals != null) for (const value of obj.refusals) BoxRefusal.replaceBytes(value, replace)
+    return obj
   }
 }
 
@@ -242,7 +294,7 @@ export namespace SealedCommands {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SealedCommands>['limits']): SealedCommands {
+  export function read (reader: FrameReader, end: number): SealedCommands {
     const obj: any = {
       namespace: '',
       keyId: noBytes,
@@ -278,8 +330,23 @@ export namespace SealedCommands {
     return encodeFrame(SealedCommands, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<SealedCommands>): SealedCommands {
-    return SealedCommands.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): SealedCommands {
+    return SealedCommands.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<SealedCommands>): number {
+    let bytes = 16
+    if (obj.namespace != null) bytes += 16 + 3 * obj.namespace.length
+    if (obj.keyId != null) bytes += 16 + obj.keyId.byteLength
+    if (obj.sequence != null) bytes += 10
+    if (obj.sealed != null) bytes += 16 + obj.sealed.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: SealedCommands, replace: (bytes: Uint8Array) => Uint8Array): SealedCommands {
+    if (obj.keyId != null) obj.keyId = replace(obj.keyId)
+    if (obj.sealed != null) obj.sealed = replace(obj.sealed)
+    return obj
   }
 }
 
@@ -309,7 +376,7 @@ export namespace BoxRefusal {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BoxRefusal>['limits']): BoxRefusal {
+  export function read (reader: FrameReader, end: number): BoxRefusal {
     const obj: any = {
       namespace: '',
       keyId: noBytes,
@@ -331,7 +398,7 @@ export namespace BoxRefusal {
           break
         }
         case 4: {
-          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          obj.failure = Failure.read(reader, reader.enter())
           break
         }
       }
@@ -344,8 +411,22 @@ export namespace BoxRefusal {
     return encodeFrame(BoxRefusal, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<BoxRefusal>): BoxRefusal {
-    return BoxRefusal.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): BoxRefusal {
+    return BoxRefusal.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<BoxRefusal>): number {
+    let bytes = 16
+    if (obj.namespace != null) bytes += 16 + 3 * obj.namespace.length
+    if (obj.keyId != null) bytes += 16 + obj.keyId.byteLength
+    if (obj.sequence != null) bytes += 10
+    if (obj.failure != null) bytes += Failure.size(obj.failure)
+    return bytes
+  }
+
+  export function replaceBytes (obj: BoxRefusal, replace: (bytes: Uint8Array) => Uint8Array): BoxRefusal {
+    if (obj.keyId != null) obj.keyId = replace(obj.keyId)
+    return obj
   }
 }
 
@@ -710,7 +791,7 @@ export namespace Request {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Request>['limits']): Request {
+  export function read (reader: FrameReader, end: number): Request {
     const obj: any = {
       id: 0,
       namespace: '',
@@ -753,99 +834,99 @@ export namespace Request {
           break
         }
         case 10: {
-          obj.propose = Propose.read(reader, reader.enter(), limits?.propose)
+          obj.propose = Propose.read(reader, reader.enter())
           break
         }
         case 170: {
-          obj.proposeOnce = Propose.read(reader, reader.enter(), limits?.proposeOnce)
+          obj.proposeOnce = Propose.read(reader, reader.enter())
           break
         }
         case 11: {
-          obj.get = Get.read(reader, reader.enter(), limits?.get)
+          obj.get = Get.read(reader, reader.enter())
           break
         }
         case 12: {
-          obj.scan = Scan.read(reader, reader.enter(), limits?.scan)
+          obj.scan = Scan.read(reader, reader.enter())
           break
         }
         case 13: {
-          obj.barrier = Barrier.read(reader, reader.enter(), limits?.barrier)
+          obj.barrier = Barrier.read(reader, reader.enter())
           break
         }
         case 14: {
-          obj.members = Members.read(reader, reader.enter(), limits?.members)
+          obj.members = Members.read(reader, reader.enter())
           break
         }
         case 15: {
-          obj.stats = Stats.read(reader, reader.enter(), limits?.stats)
+          obj.stats = Stats.read(reader, reader.enter())
           break
         }
         case 16: {
-          obj.changeMembers = ChangeMembers.read(reader, reader.enter(), limits?.changeMembers)
+          obj.changeMembers = ChangeMembers.read(reader, reader.enter())
           break
         }
         case 17: {
-          obj.transfer = Transfer.read(reader, reader.enter(), limits?.transfer)
+          obj.transfer = Transfer.read(reader, reader.enter())
           break
         }
         case 18: {
-          obj.join = Join.read(reader, reader.enter(), limits?.join)
+          obj.join = Join.read(reader, reader.enter())
           break
         }
         case 19: {
-          obj.exchangePeers = ExchangePeers.read(reader, reader.enter(), limits?.exchangePeers)
+          obj.exchangePeers = ExchangePeers.read(reader, reader.enter())
           break
         }
         case 20: {
-          obj.formation = Formation.read(reader, reader.enter(), limits?.formation)
+          obj.formation = Formation.read(reader, reader.enter())
           break
         }
         case 21: {
-          obj.removed = Removed.read(reader, reader.enter(), limits?.removed)
+          obj.removed = Removed.read(reader, reader.enter())
           break
         }
         case 22: {
-          obj.changePolicy = ChangePolicy.read(reader, reader.enter(), limits?.changePolicy)
+          obj.changePolicy = ChangePolicy.read(reader, reader.enter())
           break
         }
         case 23: {
-          obj.readPolicy = ReadPolicy.read(reader, reader.enter(), limits?.readPolicy)
+          obj.readPolicy = ReadPolicy.read(reader, reader.enter())
           break
         }
         case 24: {
-          obj.changes = Changes.read(reader, reader.enter(), limits?.changes)
+          obj.changes = Changes.read(reader, reader.enter())
           break
         }
         case 25: {
-          obj.keepAlive = KeepAlive.read(reader, reader.enter(), limits?.keepAlive)
+          obj.keepAlive = KeepAlive.read(reader, reader.enter())
           break
         }
         case 26: {
-          obj.leaseStatus = LeaseStatus.read(reader, reader.enter(), limits?.leaseStatus)
+          obj.leaseStatus = LeaseStatus.read(reader, reader.enter())
           break
         }
         case 27: {
-          obj.listLeases = ListLeases.read(reader, reader.enter(), limits?.listLeases)
+          obj.listLeases = ListLeases.read(reader, reader.enter())
           break
         }
         case 28: {
-          obj.publish = Publish.read(reader, reader.enter(), limits?.publish)
+          obj.publish = Publish.read(reader, reader.enter())
           break
         }
         case 29: {
-          obj.listen = Listen.read(reader, reader.enter(), limits?.listen)
+          obj.listen = Listen.read(reader, reader.enter())
           break
         }
         case 30: {
-          obj.ready = Ready.read(reader, reader.enter(), limits?.ready)
+          obj.ready = Ready.read(reader, reader.enter())
           break
         }
         case 31: {
-          obj.leave = Leave.read(reader, reader.enter(), limits?.leave)
+          obj.leave = Leave.read(reader, reader.enter())
           break
         }
         case 32: {
-          obj.groupHealth = GroupHealth.read(reader, reader.enter(), limits?.groupHealth)
+          obj.groupHealth = GroupHealth.read(reader, reader.enter())
           break
         }
         case 33: {
@@ -865,143 +946,143 @@ export namespace Request {
           break
         }
         case 35: {
-          obj.meet = Meet.read(reader, reader.enter(), limits?.meet)
+          obj.meet = Meet.read(reader, reader.enter())
           break
         }
         case 38: {
-          obj.readGroupFacts = ReadGroupFacts.read(reader, reader.enter(), limits?.readGroupFacts)
+          obj.readGroupFacts = ReadGroupFacts.read(reader, reader.enter())
           break
         }
         case 39: {
-          obj.leaderLoad = LeaderLoad.read(reader, reader.enter(), limits?.leaderLoad)
+          obj.leaderLoad = LeaderLoad.read(reader, reader.enter())
           break
         }
         case 40: {
-          obj.getMany = GetMany.read(reader, reader.enter(), limits?.getMany)
+          obj.getMany = GetMany.read(reader, reader.enter())
           break
         }
         case 45: {
-          obj.readSnapshot = ReadSnapshot.read(reader, reader.enter(), limits?.readSnapshot)
+          obj.readSnapshot = ReadSnapshot.read(reader, reader.enter())
           break
         }
         case 46: {
-          obj.knownCommands = KnownCommands.read(reader, reader.enter(), limits?.knownCommands)
+          obj.knownCommands = KnownCommands.read(reader, reader.enter())
           break
         }
         case 190: {
-          obj.readMachineVersion = ReadMachineVersion.read(reader, reader.enter(), limits?.readMachineVersion)
+          obj.readMachineVersion = ReadMachineVersion.read(reader, reader.enter())
           break
         }
         case 191: {
-          obj.raiseMachineVersion = MachineVersion.read(reader, reader.enter(), limits?.raiseMachineVersion)
+          obj.raiseMachineVersion = MachineVersion.read(reader, reader.enter())
           break
         }
         case 47: {
-          obj.readDigest = ReadDigest.read(reader, reader.enter(), limits?.readDigest)
+          obj.readDigest = ReadDigest.read(reader, reader.enter())
           break
         }
         case 48: {
-          obj.verify = Verify.read(reader, reader.enter(), limits?.verify)
+          obj.verify = Verify.read(reader, reader.enter())
           break
         }
         case 60: {
-          obj.destroy = Destroy.read(reader, reader.enter(), limits?.destroy)
+          obj.destroy = Destroy.read(reader, reader.enter())
           break
         }
         case 61: {
-          obj.deleted = Deleted.read(reader, reader.enter(), limits?.deleted)
+          obj.deleted = Deleted.read(reader, reader.enter())
           break
         }
         case 62: {
-          obj.readDeletion = ReadDeletion.read(reader, reader.enter(), limits?.readDeletion)
+          obj.readDeletion = ReadDeletion.read(reader, reader.enter())
           break
         }
         case 49: {
-          obj.readQuota = ReadQuota.read(reader, reader.enter(), limits?.readQuota)
+          obj.readQuota = ReadQuota.read(reader, reader.enter())
           break
         }
         case 55: {
-          obj.diskReport = DiskReport.read(reader, reader.enter(), limits?.diskReport)
+          obj.diskReport = DiskReport.read(reader, reader.enter())
           break
         }
         case 56: {
-          obj.compact = Compact.read(reader, reader.enter(), limits?.compact)
+          obj.compact = Compact.read(reader, reader.enter())
           break
         }
         case 110: {
-          obj.poolQuestion = PoolQuestion.read(reader, reader.enter(), limits?.poolQuestion)
+          obj.poolQuestion = PoolQuestion.read(reader, reader.enter())
           break
         }
         case 111: {
-          obj.safeToStop = SafeToStop.read(reader, reader.enter(), limits?.safeToStop)
+          obj.safeToStop = SafeToStop.read(reader, reader.enter())
           break
         }
         case 70: {
-          obj.stopping = Stopping.read(reader, reader.enter(), limits?.stopping)
+          obj.stopping = Stopping.read(reader, reader.enter())
           break
         }
         case 57: {
-          obj.memberClocks = MemberClocks.read(reader, reader.enter(), limits?.memberClocks)
+          obj.memberClocks = MemberClocks.read(reader, reader.enter())
           break
         }
         case 75: {
-          obj.healthReport = HealthReport.read(reader, reader.enter(), limits?.healthReport)
+          obj.healthReport = HealthReport.read(reader, reader.enter())
           break
         }
         case 90: {
-          obj.introduce = Introduce.read(reader, reader.enter(), limits?.introduce)
+          obj.introduce = Introduce.read(reader, reader.enter())
           break
         }
         case 91: {
-          obj.dialBack = DialBack.read(reader, reader.enter(), limits?.dialBack)
+          obj.dialBack = DialBack.read(reader, reader.enter())
           break
         }
         case 125: {
-          obj.backupReport = BackupReport.read(reader, reader.enter(), limits?.backupReport)
+          obj.backupReport = BackupReport.read(reader, reader.enter())
           break
         }
         case 115: {
-          obj.backupPiece = BackupPiece.read(reader, reader.enter(), limits?.backupPiece)
+          obj.backupPiece = BackupPiece.read(reader, reader.enter())
           break
         }
         case 100: {
-          obj.readKnownGroup = ReadKnownGroup.read(reader, reader.enter(), limits?.readKnownGroup)
+          obj.readKnownGroup = ReadKnownGroup.read(reader, reader.enter())
           break
         }
         case 140: {
-          obj.waitForItems = WaitForItems.read(reader, reader.enter(), limits?.waitForItems)
+          obj.waitForItems = WaitForItems.read(reader, reader.enter())
           break
         }
         case 141: {
-          obj.readUnattended = ReadUnattended.read(reader, reader.enter(), limits?.readUnattended)
+          obj.readUnattended = ReadUnattended.read(reader, reader.enter())
           break
         }
         case 142: {
-          obj.listBacklogs = ListBacklogs.read(reader, reader.enter(), limits?.listBacklogs)
+          obj.listBacklogs = ListBacklogs.read(reader, reader.enter())
           break
         }
         case 143: {
-          obj.countTickets = CountTickets.read(reader, reader.enter(), limits?.countTickets)
+          obj.countTickets = CountTickets.read(reader, reader.enter())
           break
         }
         case 150: {
-          obj.updateWaits = UpdateWaits.read(reader, reader.enter(), limits?.updateWaits)
+          obj.updateWaits = UpdateWaits.read(reader, reader.enter())
           break
         }
         case 151: {
-          obj.pollWaits = PollWaits.read(reader, reader.enter(), limits?.pollWaits)
+          obj.pollWaits = PollWaits.read(reader, reader.enter())
           break
         }
         case 160: {
-          obj.findHosts = FindHosts.read(reader, reader.enter(), limits?.findHosts)
+          obj.findHosts = FindHosts.read(reader, reader.enter())
           break
         }
         case 161: {
-          obj.stopHosting = StopHosting.read(reader, reader.enter(), limits?.stopHosting)
+          obj.stopHosting = StopHosting.read(reader, reader.enter())
           break
         }
         case 180: {
-          obj.machineQuery = MachineQuery.read(reader, reader.enter(), limits?.machineQuery)
+          obj.machineQuery = MachineQuery.read(reader, reader.enter())
           break
         }
       }
@@ -1014,8 +1095,118 @@ export namespace Request {
     return encodeFrame(Request, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Request>): Request {
-    return Request.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Request {
+    return Request.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Request>): number {
+    let bytes = 16
+    for (const key in obj) {
+      switch (key) {
+        case 'id': if (obj.id != null) bytes += 10; break
+        case 'namespace': if (obj.namespace != null) bytes += 16 + 3 * obj.namespace.length; break
+        case 'forwarded': if (obj.forwarded != null) bytes += 10; break
+        case 'timeoutMs': if (obj.timeoutMs != null) bytes += 10; break
+        case 'origin': if (obj.origin != null) bytes += 16 + 3 * obj.origin.length; break
+        case 'clusterId': if (obj.clusterId != null) bytes += 16 + obj.clusterId.byteLength; break
+        case 'relayed': if (obj.relayed != null) bytes += 10; break
+        case 'movable': if (obj.movable != null) bytes += 10; break
+        case 'propose': if (obj.propose != null) bytes += Propose.size(obj.propose); break
+        case 'proposeOnce': if (obj.proposeOnce != null) bytes += Propose.size(obj.proposeOnce); break
+        case 'get': if (obj.get != null) bytes += Get.size(obj.get); break
+        case 'scan': if (obj.scan != null) bytes += Scan.size(obj.scan); break
+        case 'barrier': if (obj.barrier != null) bytes += Barrier.size(obj.barrier); break
+        case 'members': if (obj.members != null) bytes += Members.size(obj.members); break
+        case 'stats': if (obj.stats != null) bytes += Stats.size(obj.stats); break
+        case 'changeMembers': if (obj.changeMembers != null) bytes += ChangeMembers.size(obj.changeMembers); break
+        case 'transfer': if (obj.transfer != null) bytes += Transfer.size(obj.transfer); break
+        case 'join': if (obj.join != null) bytes += Join.size(obj.join); break
+        case 'exchangePeers': if (obj.exchangePeers != null) bytes += ExchangePeers.size(obj.exchangePeers); break
+        case 'formation': if (obj.formation != null) bytes += Formation.size(obj.formation); break
+        case 'removed': if (obj.removed != null) bytes += Removed.size(obj.removed); break
+        case 'changePolicy': if (obj.changePolicy != null) bytes += ChangePolicy.size(obj.changePolicy); break
+        case 'readPolicy': if (obj.readPolicy != null) bytes += ReadPolicy.size(obj.readPolicy); break
+        case 'changes': if (obj.changes != null) bytes += Changes.size(obj.changes); break
+        case 'keepAlive': if (obj.keepAlive != null) bytes += KeepAlive.size(obj.keepAlive); break
+        case 'leaseStatus': if (obj.leaseStatus != null) bytes += LeaseStatus.size(obj.leaseStatus); break
+        case 'listLeases': if (obj.listLeases != null) bytes += ListLeases.size(obj.listLeases); break
+        case 'publish': if (obj.publish != null) bytes += Publish.size(obj.publish); break
+        case 'listen': if (obj.listen != null) bytes += Listen.size(obj.listen); break
+        case 'ready': if (obj.ready != null) bytes += Ready.size(obj.ready); break
+        case 'leave': if (obj.leave != null) bytes += Leave.size(obj.leave); break
+        case 'groupHealth': if (obj.groupHealth != null) bytes += GroupHealth.size(obj.groupHealth); break
+        case 'operatorToken': if (obj.operatorToken != null) bytes += 16 + 3 * obj.operatorToken.length; break
+        case 'accessToken': if (obj.accessToken != null) bytes += 16 + 3 * obj.accessToken.length; break
+        case 'forPool': if (obj.forPool != null) bytes += 10; break
+        case 'passTo': if (obj.passTo != null) bytes += 16 + 3 * obj.passTo.length; break
+        case 'meet': if (obj.meet != null) bytes += Meet.size(obj.meet); break
+        case 'readGroupFacts': if (obj.readGroupFacts != null) bytes += ReadGroupFacts.size(obj.readGroupFacts); break
+        case 'leaderLoad': if (obj.leaderLoad != null) bytes += LeaderLoad.size(obj.leaderLoad); break
+        case 'getMany': if (obj.getMany != null) bytes += GetMany.size(obj.getMany); break
+        case 'readSnapshot': if (obj.readSnapshot != null) bytes += ReadSnapshot.size(obj.readSnapshot); break
+        case 'knownCommands': if (obj.knownCommands != null) bytes += KnownCommands.size(obj.knownCommands); break
+        case 'readMachineVersion': if (obj.readMachineVersion != null) bytes += ReadMachineVersion.size(obj.readMachineVersion); break
+        case 'raiseMachineVersion': if (obj.raiseMachineVersion != null) bytes += MachineVersion.size(obj.raiseMachineVersion); break
+        case 'readDigest': if (obj.readDigest != null) bytes += ReadDigest.size(obj.readDigest); break
+        case 'verify': if (obj.verify != null) bytes += Verify.size(obj.verify); break
+        case 'destroy': if (obj.destroy != null) bytes += Destroy.size(obj.destroy); break
+        case 'deleted': if (obj.deleted != null) bytes += Deleted.size(obj.deleted); break
+        case 'readDeletion': if (obj.readDeletion != null) bytes += ReadDeletion.size(obj.readDeletion); break
+        case 'readQuota': if (obj.readQuota != null) bytes += ReadQuota.size(obj.readQuota); break
+        case 'diskReport': if (obj.diskReport != null) bytes += DiskReport.size(obj.diskReport); break
+        case 'compact': if (obj.compact != null) bytes += Compact.size(obj.compact); break
+        case 'poolQuestion': if (obj.poolQuestion != null) bytes += PoolQuestion.size(obj.poolQuestion); break
+        case 'safeToStop': if (obj.safeToStop != null) bytes += SafeToStop.size(obj.safeToStop); break
+        case 'stopping': if (obj.stopping != null) bytes += Stopping.size(obj.stopping); break
+        case 'memberClocks': if (obj.memberClocks != null) bytes += MemberClocks.size(obj.memberClocks); break
+        case 'healthReport': if (obj.healthReport != null) bytes += HealthReport.size(obj.healthReport); break
+        case 'introduce': if (obj.introduce != null) bytes += Introduce.size(obj.introduce); break
+        case 'dialBack': if (obj.dialBack != null) bytes += DialBack.size(obj.dialBack); break
+        case 'backupReport': if (obj.backupReport != null) bytes += BackupReport.size(obj.backupReport); break
+        case 'backupPiece': if (obj.backupPiece != null) bytes += BackupPiece.size(obj.backupPiece); break
+        case 'readKnownGroup': if (obj.readKnownGroup != null) bytes += ReadKnownGroup.size(obj.readKnownGroup); break
+        case 'waitForItems': if (obj.waitForItems != null) bytes += WaitForItems.size(obj.waitForItems); break
+        case 'readUnattended': if (obj.readUnattended != null) bytes += ReadUnattended.size(obj.readUnattended); break
+        case 'listBacklogs': if (obj.listBacklogs != null) bytes += ListBacklogs.size(obj.listBacklogs); break
+        case 'countTickets': if (obj.countTickets != null) bytes += CountTickets.size(obj.countTickets); break
+        case 'updateWaits': if (obj.updateWaits != null) bytes += UpdateWaits.size(obj.updateWaits); break
+        case 'pollWaits': if (obj.pollWaits != null) bytes += PollWaits.size(obj.pollWaits); break
+        case 'findHosts': if (obj.findHosts != null) bytes += FindHosts.size(obj.findHosts); break
+        case 'stopHosting': if (obj.stopHosting != null) bytes += StopHosting.size(obj.stopHosting); break
+        case 'machineQuery': if (obj.machineQuery != null) bytes += MachineQuery.size(obj.machineQuery); break
+      }
+    }
+    return bytes
+  }
+
+  export function replaceBytes (obj: Request, replace: (bytes: Uint8Array) => Uint8Array): Request {
+    for (const key in obj) {
+      switch (key) {
+        case 'clusterId': if (obj.clusterId != null) obj.clusterId = replace(obj.clusterId); break
+        case 'propose': if (obj.propose != null) Propose.replaceBytes(obj.propose, replace); break
+        case 'proposeOnce': if (obj.proposeOnce != null) Propose.replaceBytes(obj.proposeOnce, replace); break
+        case 'get': if (obj.get != null) Get.replaceBytes(obj.get, replace); break
+        case 'scan': if (obj.scan != null) Scan.replaceBytes(obj.scan, replace); break
+        case 'join': if (obj.join != null) Join.replaceBytes(obj.join, replace); break
+        case 'formation': if (obj.formation != null) Formation.replaceBytes(obj.formation, replace); break
+        case 'changePolicy': if (obj.changePolicy != null) ChangePolicy.replaceBytes(obj.changePolicy, replace); break
+        case 'changes': if (obj.changes != null) Changes.replaceBytes(obj.changes, replace); break
+        case 'publish': if (obj.publish != null) Publish.replaceBytes(obj.publish, replace); break
+        case 'groupHealth': if (obj.groupHealth != null) GroupHealth.replaceBytes(obj.groupHealth, replace); break
+        case 'meet': if (obj.meet != null) Meet.replaceBytes(obj.meet, replace); break
+        case 'leaderLoad': if (obj.leaderLoad != null) LeaderLoad.replaceBytes(obj.leaderLoad, replace); break
+        case 'getMany': if (obj.getMany != null) GetMany.replaceBytes(obj.getMany, replace); break
+        case 'introduce': if (obj.introduce != null) Introduce.replaceBytes(obj.introduce, replace); break
+        case 'dialBack': if (obj.dialBack != null) DialBack.replaceBytes(obj.dialBack, replace); break
+        case 'backupPiece': if (obj.backupPiece != null) BackupPiece.replaceBytes(obj.backupPiece, replace); break
+        case 'readKnownGroup': if (obj.readKnownGroup != null) ReadKnownGroup.replaceBytes(obj.readKnownGroup, replace); break
+        case 'updateWaits': if (obj.updateWaits != null) UpdateWaits.replaceBytes(obj.updateWaits, replace); break
+        case 'findHosts': if (obj.findHosts != null) FindHosts.replaceBytes(obj.findHosts, replace); break
+        case 'stopHosting': if (obj.stopHosting != null) StopHosting.replaceBytes(obj.stopHosting, replace); break
+        case 'machineQuery': if (obj.machineQuery != null) MachineQuery.replaceBytes(obj.machineQuery, replace); break
+      }
+    }
+    return obj
   }
 }
 
@@ -1245,7 +1436,7 @@ export namespace Response {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Response>['limits']): Response {
+  export function read (reader: FrameReader, end: number): Response {
     const obj: any = {
       id: 0
     }
@@ -1257,7 +1448,7 @@ export namespace Response {
           break
         }
         case 2: {
-          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          obj.failure = Failure.read(reader, reader.enter())
           break
         }
         case 3: {
@@ -1265,167 +1456,167 @@ export namespace Response {
           break
         }
         case 10: {
-          obj.proposed = Proposed.read(reader, reader.enter(), limits?.proposed)
+          obj.proposed = Proposed.read(reader, reader.enter())
           break
         }
         case 11: {
-          obj.got = Got.read(reader, reader.enter(), limits?.got)
+          obj.got = Got.read(reader, reader.enter())
           break
         }
         case 12: {
-          obj.rowList = RowList.read(reader, reader.enter(), limits?.rowList)
+          obj.rowList = RowList.read(reader, reader.enter())
           break
         }
         case 13: {
-          obj.index = Index.read(reader, reader.enter(), limits?.index)
+          obj.index = Index.read(reader, reader.enter())
           break
         }
         case 14: {
-          obj.memberList = MemberList.read(reader, reader.enter(), limits?.memberList)
+          obj.memberList = MemberList.read(reader, reader.enter())
           break
         }
         case 15: {
-          obj.stats = StatsJson.read(reader, reader.enter(), limits?.stats)
+          obj.stats = StatsJson.read(reader, reader.enter())
           break
         }
         case 16: {
-          obj.joined = Joined.read(reader, reader.enter(), limits?.joined)
+          obj.joined = Joined.read(reader, reader.enter())
           break
         }
         case 17: {
-          obj.peerList = PeerList.read(reader, reader.enter(), limits?.peerList)
+          obj.peerList = PeerList.read(reader, reader.enter())
           break
         }
         case 18: {
-          obj.formation = Formation.read(reader, reader.enter(), limits?.formation)
+          obj.formation = Formation.read(reader, reader.enter())
           break
         }
         case 19: {
-          obj.policy = PolicyText.read(reader, reader.enter(), limits?.policy)
+          obj.policy = PolicyText.read(reader, reader.enter())
           break
         }
         case 20: {
-          obj.changeList = ChangeList.read(reader, reader.enter(), limits?.changeList)
+          obj.changeList = ChangeList.read(reader, reader.enter())
           break
         }
         case 21: {
-          obj.leaseList = LeaseList.read(reader, reader.enter(), limits?.leaseList)
+          obj.leaseList = LeaseList.read(reader, reader.enter())
           break
         }
         case 22: {
-          obj.leaseState = LeaseState.read(reader, reader.enter(), limits?.leaseState)
+          obj.leaseState = LeaseState.read(reader, reader.enter())
           break
         }
         case 23: {
-          obj.published = Published.read(reader, reader.enter(), limits?.published)
+          obj.published = Published.read(reader, reader.enter())
           break
         }
         case 24: {
-          obj.messageList = TopicMessageList.read(reader, reader.enter(), limits?.messageList)
+          obj.messageList = TopicMessageList.read(reader, reader.enter())
           break
         }
         case 25: {
-          obj.readiness = Readiness.read(reader, reader.enter(), limits?.readiness)
+          obj.readiness = Readiness.read(reader, reader.enter())
           break
         }
         case 26: {
-          obj.groupHealth = GroupHealth.read(reader, reader.enter(), limits?.groupHealth)
+          obj.groupHealth = GroupHealth.read(reader, reader.enter())
           break
         }
         case 30: {
-          obj.met = Met.read(reader, reader.enter(), limits?.met)
+          obj.met = Met.read(reader, reader.enter())
           break
         }
         case 33: {
-          obj.groupFacts = GroupFacts.read(reader, reader.enter(), limits?.groupFacts)
+          obj.groupFacts = GroupFacts.read(reader, reader.enter())
           break
         }
         case 34: {
-          obj.leaderLoad = LeaderLoad.read(reader, reader.enter(), limits?.leaderLoad)
+          obj.leaderLoad = LeaderLoad.read(reader, reader.enter())
           break
         }
         case 35: {
-          obj.gotMany = GotMany.read(reader, reader.enter(), limits?.gotMany)
+          obj.gotMany = GotMany.read(reader, reader.enter())
           break
         }
         case 90: {
-          obj.introduction = Introduction.read(reader, reader.enter(), limits?.introduction)
+          obj.introduction = Introduction.read(reader, reader.enter())
           break
         }
         case 100: {
-          obj.knownGroup = KnownGroup.read(reader, reader.enter(), limits?.knownGroup)
+          obj.knownGroup = KnownGroup.read(reader, reader.enter())
           break
         }
         case 45: {
-          obj.snapshotPart = SnapshotPart.read(reader, reader.enter(), limits?.snapshotPart)
+          obj.snapshotPart = SnapshotPart.read(reader, reader.enter())
           break
         }
         case 47: {
-          obj.stateDigest = StateDigest.read(reader, reader.enter(), limits?.stateDigest)
+          obj.stateDigest = StateDigest.read(reader, reader.enter())
           break
         }
         case 190: {
-          obj.machineVersion = MachineVersion.read(reader, reader.enter(), limits?.machineVersion)
+          obj.machineVersion = MachineVersion.read(reader, reader.enter())
           break
         }
         case 48: {
-          obj.verified = Verified.read(reader, reader.enter(), limits?.verified)
+          obj.verified = Verified.read(reader, reader.enter())
           break
         }
         case 61: {
-          obj.deleted = Deleted.read(reader, reader.enter(), limits?.deleted)
+          obj.deleted = Deleted.read(reader, reader.enter())
           break
         }
         case 49: {
-          obj.quotaState = QuotaState.read(reader, reader.enter(), limits?.quotaState)
+          obj.quotaState = QuotaState.read(reader, reader.enter())
           break
         }
         case 56: {
-          obj.compaction = CompactionState.read(reader, reader.enter(), limits?.compaction)
+          obj.compaction = CompactionState.read(reader, reader.enter())
           break
         }
         case 110: {
-          obj.outstanding = Outstanding.read(reader, reader.enter(), limits?.outstanding)
+          obj.outstanding = Outstanding.read(reader, reader.enter())
           break
         }
         case 75: {
-          obj.healthReport = HealthReport.read(reader, reader.enter(), limits?.healthReport)
+          obj.healthReport = HealthReport.read(reader, reader.enter())
           break
         }
         case 125: {
-          obj.backupReport = BackupReport.read(reader, reader.enter(), limits?.backupReport)
+          obj.backupReport = BackupReport.read(reader, reader.enter())
           break
         }
         case 57: {
-          obj.memberClocks = MemberClocks.read(reader, reader.enter(), limits?.memberClocks)
+          obj.memberClocks = MemberClocks.read(reader, reader.enter())
           break
         }
         case 140: {
-          obj.itemsAwaited = ItemsAwaited.read(reader, reader.enter(), limits?.itemsAwaited)
+          obj.itemsAwaited = ItemsAwaited.read(reader, reader.enter())
           break
         }
         case 141: {
-          obj.unattended = Unattended.read(reader, reader.enter(), limits?.unattended)
+          obj.unattended = Unattended.read(reader, reader.enter())
           break
         }
         case 142: {
-          obj.backlogList = BacklogList.read(reader, reader.enter(), limits?.backlogList)
+          obj.backlogList = BacklogList.read(reader, reader.enter())
           break
         }
         case 143: {
-          obj.ticketCount = TicketCount.read(reader, reader.enter(), limits?.ticketCount)
+          obj.ticketCount = TicketCount.read(reader, reader.enter())
           break
         }
         case 150: {
-          obj.waitAnswers = WaitAnswers.read(reader, reader.enter(), limits?.waitAnswers)
+          obj.waitAnswers = WaitAnswers.read(reader, reader.enter())
           break
         }
         case 160: {
-          obj.hosts = Hosts.read(reader, reader.enter(), limits?.hosts)
+          obj.hosts = Hosts.read(reader, reader.enter())
           break
         }
         case 180: {
-          obj.machineAnswer = MachineAnswer.read(reader, reader.enter(), limits?.machineAnswer)
+          obj.machineAnswer = MachineAnswer.read(reader, reader.enter())
           break
         }
       }
@@ -1438,8 +1629,89 @@ export namespace Response {
     return encodeFrame(Response, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Response>): Response {
-    return Response.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Response {
+    return Response.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Response>): number {
+    let bytes = 16
+    for (const key in obj) {
+      switch (key) {
+        case 'id': if (obj.id != null) bytes += 10; break
+        case 'failure': if (obj.failure != null) bytes += Failure.size(obj.failure); break
+        case 'leader': if (obj.leader != null) bytes += 16 + 3 * obj.leader.length; break
+        case 'proposed': if (obj.proposed != null) bytes += Proposed.size(obj.proposed); break
+        case 'got': if (obj.got != null) bytes += Got.size(obj.got); break
+        case 'rowList': if (obj.rowList != null) bytes += RowList.size(obj.rowList); break
+        case 'index': if (obj.index != null) bytes += Index.size(obj.index); break
+        case 'memberList': if (obj.memberList != null) bytes += MemberList.size(obj.memberList); break
+        case 'stats': if (obj.stats != null) bytes += StatsJson.size(obj.stats); break
+        case 'joined': if (obj.joined != null) bytes += Joined.size(obj.joined); break
+        case 'peerList': if (obj.peerList != null) bytes += PeerList.size(obj.peerList); break
+        case 'formation': if (obj.formation != null) bytes += Formation.size(obj.formation); break
+        case 'policy': if (obj.policy != null) bytes += PolicyText.size(obj.policy); break
+        case 'changeList': if (obj.changeList != null) bytes += ChangeList.size(obj.changeList); break
+        case 'leaseList': if (obj.leaseList != null) bytes += LeaseList.size(obj.leaseList); break
+        case 'leaseState': if (obj.leaseState != null) bytes += LeaseState.size(obj.leaseState); break
+        case 'published': if (obj.published != null) bytes += Published.size(obj.published); break
+        case 'messageList': if (obj.messageList != null) bytes += TopicMessageList.size(obj.messageList); break
+        case 'readiness': if (obj.readiness != null) bytes += Readiness.size(obj.readiness); break
+        case 'groupHealth': if (obj.groupHealth != null) bytes += GroupHealth.size(obj.groupHealth); break
+        case 'met': if (obj.met != null) bytes += Met.size(obj.met); break
+        case 'groupFacts': if (obj.groupFacts != null) bytes += GroupFacts.size(obj.groupFacts); break
+        case 'leaderLoad': if (obj.leaderLoad != null) bytes += LeaderLoad.size(obj.leaderLoad); break
+        case 'gotMany': if (obj.gotMany != null) bytes += GotMany.size(obj.gotMany); break
+        case 'introduction': if (obj.introduction != null) bytes += Introduction.size(obj.introduction); break
+        case 'knownGroup': if (obj.knownGroup != null) bytes += KnownGroup.size(obj.knownGroup); break
+        case 'snapshotPart': if (obj.snapshotPart != null) bytes += SnapshotPart.size(obj.snapshotPart); break
+        case 'stateDigest': if (obj.stateDigest != null) bytes += StateDigest.size(obj.stateDigest); break
+        case 'machineVersion': if (obj.machineVersion != null) bytes += MachineVersion.size(obj.machineVersion); break
+        case 'verified': if (obj.verified != null) bytes += Verified.size(obj.verified); break
+        case 'deleted': if (obj.deleted != null) bytes += Deleted.size(obj.deleted); break
+        case 'quotaState': if (obj.quotaState != null) bytes += QuotaState.size(obj.quotaState); break
+        case 'compaction': if (obj.compaction != null) bytes += CompactionState.size(obj.compaction); break
+        case 'outstanding': if (obj.outstanding != null) bytes += Outstanding.size(obj.outstanding); break
+        case 'healthReport': if (obj.healthReport != null) bytes += HealthReport.size(obj.healthReport); break
+        case 'backupReport': if (obj.backupReport != null) bytes += BackupReport.size(obj.backupReport); break
+        case 'memberClocks': if (obj.memberClocks != null) bytes += MemberClocks.size(obj.memberClocks); break
+        case 'itemsAwaited': if (obj.itemsAwaited != null) bytes += ItemsAwaited.size(obj.itemsAwaited); break
+        case 'unattended': if (obj.unattended != null) bytes += Unattended.size(obj.unattended); break
+        case 'backlogList': if (obj.backlogList != null) bytes += BacklogList.size(obj.backlogList); break
+        case 'ticketCount': if (obj.ticketCount != null) bytes += TicketCount.size(obj.ticketCount); break
+        case 'waitAnswers': if (obj.waitAnswers != null) bytes += WaitAnswers.size(obj.waitAnswers); break
+        case 'hosts': if (obj.hosts != null) bytes += Hosts.size(obj.hosts); break
+        case 'machineAnswer': if (obj.machineAnswer != null) bytes += MachineAnswer.size(obj.machineAnswer); break
+      }
+    }
+    return bytes
+  }
+
+  export function replaceBytes (obj: Response, replace: (bytes: Uint8Array) => Uint8Array): Response {
+    for (const key in obj) {
+      switch (key) {
+        case 'proposed': if (obj.proposed != null) Proposed.replaceBytes(obj.proposed, replace); break
+        case 'got': if (obj.got != null) Got.replaceBytes(obj.got, replace); break
+        case 'rowList': if (obj.rowList != null) RowList.replaceBytes(obj.rowList, replace); break
+        case 'memberList': if (obj.memberList != null) MemberList.replaceBytes(obj.memberList, replace); break
+        case 'joined': if (obj.joined != null) Joined.replaceBytes(obj.joined, replace); break
+        case 'peerList': if (obj.peerList != null) PeerList.replaceBytes(obj.peerList, replace); break
+        case 'formation': if (obj.formation != null) Formation.replaceBytes(obj.formation, replace); break
+        case 'changeList': if (obj.changeList != null) ChangeList.replaceBytes(obj.changeList, replace); break
+        case 'leaseState': if (obj.leaseState != null) LeaseState.replaceBytes(obj.leaseState, replace); break
+        case 'messageList': if (obj.messageList != null) TopicMessageList.replaceBytes(obj.messageList, replace); break
+        case 'groupHealth': if (obj.groupHealth != null) GroupHealth.replaceBytes(obj.groupHealth, replace); break
+        case 'met': if (obj.met != null) Met.replaceBytes(obj.met, replace); break
+        case 'groupFacts': if (obj.groupFacts != null) GroupFacts.replaceBytes(obj.groupFacts, replace); break
+        case 'leaderLoad': if (obj.leaderLoad != null) LeaderLoad.replaceBytes(obj.leaderLoad, replace); break
+        case 'gotMany': if (obj.gotMany != null) GotMany.replaceBytes(obj.gotMany, replace); break
+        case 'knownGroup': if (obj.knownGroup != null) KnownGroup.replaceBytes(obj.knownGroup, replace); break
+        case 'snapshotPart': if (obj.snapshotPart != null) SnapshotPart.replaceBytes(obj.snapshotPart, replace); break
+        case 'waitAnswers': if (obj.waitAnswers != null) WaitAnswers.replaceBytes(obj.waitAnswers, replace); break
+        case 'hosts': if (obj.hosts != null) Hosts.replaceBytes(obj.hosts, replace); break
+        case 'machineAnswer': if (obj.machineAnswer != null) MachineAnswer.replaceBytes(obj.machineAnswer, replace); break
+      }
+    }
+    return obj
   }
 }
 
@@ -1484,7 +1756,7 @@ export namespace Failure {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Failure>['limits']): Failure {
+  export function read (reader: FrameReader, end: number): Failure {
     const obj: any = {
       name: '',
       message: ''
@@ -1530,8 +1802,20 @@ export namespace Failure {
     return encodeFrame(Failure, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Failure>): Failure {
-    return Failure.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Failure {
+    return Failure.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Failure>): number {
+    let bytes = 16
+    if (obj.name != null) bytes += 16 + 3 * obj.name.length
+    if (obj.message != null) bytes += 16 + 3 * obj.message.length
+    if (obj.leader != null) bytes += 16 + 3 * obj.leader.length
+    if (obj.missing != null) bytes += 16 + 3 * obj.missing.length
+    if (obj.isBlank != null) bytes += 10
+    if (obj.hint != null) bytes += 16 + 3 * obj.hint.length
+    if (obj.reason != null) bytes += 16 + 3 * obj.reason.length
+    return bytes
   }
 }
 
@@ -1595,7 +1879,7 @@ export namespace Propose {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Propose>['limits']): Propose {
+  export function read (reader: FrameReader, end: number): Propose {
     const obj: any = {
       command: noBytes,
       kv: false
@@ -1612,7 +1896,7 @@ export namespace Propose {
           break
         }
         case 3: {
-          obj.claims = LeaseClaims.read(reader, reader.enter(), limits?.claims)
+          obj.claims = LeaseClaims.read(reader, reader.enter())
           break
         }
         case 4: {
@@ -1620,7 +1904,7 @@ export namespace Propose {
           break
         }
         case 5: {
-          obj.once = WriteId.read(reader, reader.enter(), limits?.once)
+          obj.once = WriteId.read(reader, reader.enter())
           break
         }
         case 6: {
@@ -1645,8 +1929,26 @@ export namespace Propose {
     return encodeFrame(Propose, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Propose>): Propose {
-    return Propose.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Propose {
+    return Propose.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Propose>): number {
+    let bytes = 16
+    if (obj.command != null) bytes += 16 + obj.command.byteLength
+    if (obj.kv != null) bytes += 10
+    if (obj.claims != null) bytes += LeaseClaims.size(obj.claims)
+    if (obj.absorbedRevision != null) bytes += 10
+    if (obj.once != null) bytes += WriteId.size(obj.once)
+    if (obj.needsVersion != null) bytes += 10
+    if (obj.round != null) bytes += 10
+    if (obj.withoutOffer != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: Propose, replace: (bytes: Uint8Array) => Uint8Array): Propose {
+    if (obj.command != null) obj.command = replace(obj.command)
+    return obj
   }
 }
 
@@ -1658,6 +1960,8 @@ export interface WriteId {
 }
 
 export namespace WriteId {
+  export const limits = { leftOut: 16384 }
+
   export function write (obj: Partial<WriteId>, w: FrameWriter): void {
     if ((obj.id != null && obj.id !== '')) {
       w.string(10, obj.id)
@@ -1678,7 +1982,7 @@ export namespace WriteId {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WriteId>['limits']): WriteId {
+  export function read (reader: FrameReader, end: number): WriteId {
     const obj: any = {
       id: '',
       after: 0,
@@ -1696,11 +2000,12 @@ export namespace WriteId {
           break
         }
         case 3: {
-          if (limits?.leftOut != null && obj.leftOut.length === limits.leftOut) {
-            throw new RangeError('Decode error - repeated field "leftOut" had too many elements')
+          if (obj.leftOut.length === limits.leftOut) {
+            throw new RangeError(`WriteId.leftOut has too many elements, the limit is ${limits.leftOut}`)
           }
 
-          obj.leftOut.push(Refused.read(reader, reader.enter(), limits?.leftOut$))
+          reader.count()
+          obj.leftOut.push(Refused.read(reader, reader.enter()))
           break
         }
         case 4: {
@@ -1717,8 +2022,17 @@ export namespace WriteId {
     return encodeFrame(WriteId, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<WriteId>): WriteId {
-    return WriteId.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): WriteId {
+    return WriteId.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<WriteId>): number {
+    let bytes = 16
+    if (obj.id != null) bytes += 16 + 3 * obj.id.length
+    if (obj.after != null) bytes += 10
+    if (obj.leftOut != null) for (const value of obj.leftOut) bytes += 16 + Refused.size(value)
+    if (obj.caller != null) bytes += 16 + 3 * obj.caller.length
+    return bytes
   }
 }
 
@@ -1727,6 +2041,8 @@ export interface LeaseClaims {
 }
 
 export namespace LeaseClaims {
+  export const limits = { list: 16384 }
+
   export function write (obj: Partial<LeaseClaims>, w: FrameWriter): void {
     if (obj.list != null && obj.list.length > 0) {
       for (const value of obj.list) {
@@ -1735,7 +2051,7 @@ export namespace LeaseClaims {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseClaims>['limits']): LeaseClaims {
+  export function read (reader: FrameReader, end: number): LeaseClaims {
     const obj: any = {
       list: []
     }
@@ -1743,11 +2059,12 @@ export namespace LeaseClaims {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.list != null && obj.list.length === limits.list) {
-            throw new RangeError('Decode error - repeated field "list" had too many elements')
+          if (obj.list.length === limits.list) {
+            throw new RangeError(`LeaseClaims.list has too many elements, the limit is ${limits.list}`)
           }
 
-          obj.list.push(LeaseClaim.read(reader, reader.enter(), limits?.list$))
+          reader.count()
+          obj.list.push(LeaseClaim.read(reader, reader.enter()))
           break
         }
       }
@@ -1760,8 +2077,14 @@ export namespace LeaseClaims {
     return encodeFrame(LeaseClaims, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseClaims>): LeaseClaims {
-    return LeaseClaims.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LeaseClaims {
+    return LeaseClaims.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<LeaseClaims>): number {
+    let bytes = 16
+    if (obj.list != null) for (const value of obj.list) bytes += 16 + LeaseClaim.size(value)
+    return bytes
   }
 }
 
@@ -1781,7 +2104,7 @@ export namespace LeaseClaim {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseClaim>['limits']): LeaseClaim {
+  export function read (reader: FrameReader, end: number): LeaseClaim {
     const obj: any = {
       id: 0,
       claim: ''
@@ -1807,8 +2130,15 @@ export namespace LeaseClaim {
     return encodeFrame(LeaseClaim, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseClaim>): LeaseClaim {
-    return LeaseClaim.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LeaseClaim {
+    return LeaseClaim.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<LeaseClaim>): number {
+    let bytes = 16
+    if (obj.id != null) bytes += 10
+    if (obj.claim != null) bytes += 16 + 3 * obj.claim.length
+    return bytes
   }
 }
 
@@ -1820,6 +2150,8 @@ export interface Proposed {
 }
 
 export namespace Proposed {
+  export const limits = { refused: 16384 }
+
   export function write (obj: Partial<Proposed>, w: FrameWriter): void {
     if ((obj.index != null && obj.index !== 0)) {
       w.varint(8, obj.index)
@@ -1840,7 +2172,7 @@ export namespace Proposed {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Proposed>['limits']): Proposed {
+  export function read (reader: FrameReader, end: number): Proposed {
     const obj: any = {
       index: 0,
       result: noBytes,
@@ -1858,11 +2190,12 @@ export namespace Proposed {
           break
         }
         case 3: {
-          if (limits?.refused != null && obj.refused.length === limits.refused) {
-            throw new RangeError('Decode error - repeated field "refused" had too many elements')
+          if (obj.refused.length === limits.refused) {
+            throw new RangeError(`Proposed.refused has too many elements, the limit is ${limits.refused}`)
           }
 
-          obj.refused.push(Refused.read(reader, reader.enter(), limits?.refused$))
+          reader.count()
+          obj.refused.push(Refused.read(reader, reader.enter()))
           break
         }
         case 4: {
@@ -1879,8 +2212,22 @@ export namespace Proposed {
     return encodeFrame(Proposed, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Proposed>): Proposed {
-    return Proposed.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Proposed {
+    return Proposed.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Proposed>): number {
+    let bytes = 16
+    if (obj.index != null) bytes += 10
+    if (obj.result != null) bytes += 16 + obj.result.byteLength
+    if (obj.refused != null) for (const value of obj.refused) bytes += 16 + Refused.size(value)
+    if (obj.isRecorded != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: Proposed, replace: (bytes: Uint8Array) => Uint8Array): Proposed {
+    if (obj.result != null) obj.result = replace(obj.result)
+    return obj
   }
 }
 
@@ -1900,7 +2247,7 @@ export namespace Refused {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Refused>['limits']): Refused {
+  export function read (reader: FrameReader, end: number): Refused {
     const obj: any = {
       position: 0
     }
@@ -1912,7 +2259,7 @@ export namespace Refused {
           break
         }
         case 2: {
-          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          obj.failure = Failure.read(reader, reader.enter())
           break
         }
       }
@@ -1925,8 +2272,15 @@ export namespace Refused {
     return encodeFrame(Refused, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Refused>): Refused {
-    return Refused.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Refused {
+    return Refused.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Refused>): number {
+    let bytes = 16
+    if (obj.position != null) bytes += 10
+    if (obj.failure != null) bytes += Failure.size(obj.failure)
+    return bytes
   }
 }
 
@@ -1946,7 +2300,7 @@ export namespace ReadQuota {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadQuota>['limits']): ReadQuota {
+  export function read (reader: FrameReader, end: number): ReadQuota {
     const obj: any = {
       consistency: Consistency.LINEARIZABLE
     }
@@ -1971,8 +2325,15 @@ export namespace ReadQuota {
     return encodeFrame(ReadQuota, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadQuota>): ReadQuota {
-    return ReadQuota.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadQuota {
+    return ReadQuota.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadQuota>): number {
+    let bytes = 16
+    if (obj.consistency != null) bytes += 10
+    if (obj.maxAgeMs != null) bytes += 10
+    return bytes
   }
 }
 
@@ -1997,7 +2358,7 @@ export namespace MachineQuery {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MachineQuery>['limits']): MachineQuery {
+  export function read (reader: FrameReader, end: number): MachineQuery {
     const obj: any = {
       data: noBytes,
       consistency: Consistency.LINEARIZABLE
@@ -2027,8 +2388,21 @@ export namespace MachineQuery {
     return encodeFrame(MachineQuery, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<MachineQuery>): MachineQuery {
-    return MachineQuery.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): MachineQuery {
+    return MachineQuery.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<MachineQuery>): number {
+    let bytes = 16
+    if (obj.data != null) bytes += 16 + obj.data.byteLength
+    if (obj.consistency != null) bytes += 10
+    if (obj.maxAgeMs != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: MachineQuery, replace: (bytes: Uint8Array) => Uint8Array): MachineQuery {
+    if (obj.data != null) obj.data = replace(obj.data)
+    return obj
   }
 }
 
@@ -2048,7 +2422,7 @@ export namespace MachineAnswer {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MachineAnswer>['limits']): MachineAnswer {
+  export function read (reader: FrameReader, end: number): MachineAnswer {
     const obj: any = {
       result: noBytes,
       index: 0
@@ -2074,8 +2448,20 @@ export namespace MachineAnswer {
     return encodeFrame(MachineAnswer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<MachineAnswer>): MachineAnswer {
-    return MachineAnswer.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): MachineAnswer {
+    return MachineAnswer.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<MachineAnswer>): number {
+    let bytes = 16
+    if (obj.result != null) bytes += 16 + obj.result.byteLength
+    if (obj.index != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: MachineAnswer, replace: (bytes: Uint8Array) => Uint8Array): MachineAnswer {
+    if (obj.result != null) obj.result = replace(obj.result)
+    return obj
   }
 }
 
@@ -2095,7 +2481,7 @@ export namespace QuotaAmounts {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<QuotaAmounts>['limits']): QuotaAmounts {
+  export function read (reader: FrameReader, end: number): QuotaAmounts {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -2118,8 +2504,15 @@ export namespace QuotaAmounts {
     return encodeFrame(QuotaAmounts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<QuotaAmounts>): QuotaAmounts {
-    return QuotaAmounts.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): QuotaAmounts {
+    return QuotaAmounts.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<QuotaAmounts>): number {
+    let bytes = 16
+    if (obj.bytes != null) bytes += 10
+    if (obj.keys != null) bytes += 10
+    return bytes
   }
 }
 
@@ -2149,7 +2542,7 @@ export namespace QuotaState {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<QuotaState>['limits']): QuotaState {
+  export function read (reader: FrameReader, end: number): QuotaState {
     const obj: any = {
       counting: false
     }
@@ -2157,11 +2550,11 @@ export namespace QuotaState {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          obj.limits = QuotaAmounts.read(reader, reader.enter(), limits?.limits)
+          obj.limits = QuotaAmounts.read(reader, reader.enter())
           break
         }
         case 2: {
-          obj.usage = QuotaAmounts.read(reader, reader.enter(), limits?.usage)
+          obj.usage = QuotaAmounts.read(reader, reader.enter())
           break
         }
         case 3: {
@@ -2169,7 +2562,7 @@ export namespace QuotaState {
           break
         }
         case 4: {
-          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          obj.freshness = Freshness.read(reader, reader.enter())
           break
         }
       }
@@ -2182,8 +2575,17 @@ export namespace QuotaState {
     return encodeFrame(QuotaState, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<QuotaState>): QuotaState {
-    return QuotaState.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): QuotaState {
+    return QuotaState.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<QuotaState>): number {
+    let bytes = 16
+    if (obj.limits != null) bytes += QuotaAmounts.size(obj.limits)
+    if (obj.usage != null) bytes += QuotaAmounts.size(obj.usage)
+    if (obj.counting != null) bytes += 10
+    if (obj.freshness != null) bytes += Freshness.size(obj.freshness)
+    return bytes
   }
 }
 
@@ -2208,7 +2610,7 @@ export namespace Get {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Get>['limits']): Get {
+  export function read (reader: FrameReader, end: number): Get {
     const obj: any = {
       key: noBytes,
       consistency: Consistency.LINEARIZABLE
@@ -2238,8 +2640,21 @@ export namespace Get {
     return encodeFrame(Get, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Get>): Get {
-    return Get.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Get {
+    return Get.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Get>): number {
+    let bytes = 16
+    if (obj.key != null) bytes += 16 + obj.key.byteLength
+    if (obj.consistency != null) bytes += 10
+    if (obj.maxAgeMs != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: Get, replace: (bytes: Uint8Array) => Uint8Array): Get {
+    if (obj.key != null) obj.key = replace(obj.key)
+    return obj
   }
 }
 
@@ -2269,7 +2684,7 @@ export namespace Got {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Got>['limits']): Got {
+  export function read (reader: FrameReader, end: number): Got {
     const obj: any = {
       found: false,
       value: noBytes
@@ -2286,11 +2701,11 @@ export namespace Got {
           break
         }
         case 3: {
-          obj.facts = RowFacts.read(reader, reader.enter(), limits?.facts)
+          obj.facts = RowFacts.read(reader, reader.enter())
           break
         }
         case 4: {
-          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          obj.freshness = Freshness.read(reader, reader.enter())
           break
         }
       }
@@ -2303,8 +2718,22 @@ export namespace Got {
     return encodeFrame(Got, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Got>): Got {
-    return Got.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Got {
+    return Got.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Got>): number {
+    let bytes = 16
+    if (obj.found != null) bytes += 10
+    if (obj.value != null) bytes += 16 + obj.value.byteLength
+    if (obj.facts != null) bytes += RowFacts.size(obj.facts)
+    if (obj.freshness != null) bytes += Freshness.size(obj.freshness)
+    return bytes
+  }
+
+  export function replaceBytes (obj: Got, replace: (bytes: Uint8Array) => Uint8Array): Got {
+    if (obj.value != null) obj.value = replace(obj.value)
+    return obj
   }
 }
 
@@ -2315,6 +2744,8 @@ export interface GetMany {
 }
 
 export namespace GetMany {
+  export const limits = { keys: 1024 }
+
   export function write (obj: Partial<GetMany>, w: FrameWriter): void {
     if (obj.keys != null && obj.keys.length > 0) {
       for (const value of obj.keys) {
@@ -2331,7 +2762,7 @@ export namespace GetMany {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GetMany>['limits']): GetMany {
+  export function read (reader: FrameReader, end: number): GetMany {
     const obj: any = {
       keys: [],
       consistency: Consistency.LINEARIZABLE
@@ -2340,10 +2771,11 @@ export namespace GetMany {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.keys != null && obj.keys.length === limits.keys) {
-            throw new RangeError('Decode error - repeated field "keys" had too many elements')
+          if (obj.keys.length === limits.keys) {
+            throw new RangeError(`GetMany.keys has too many elements, the limit is ${limits.keys}`)
           }
 
+          reader.count()
           obj.keys.push(reader.bytes())
           break
         }
@@ -2365,8 +2797,21 @@ export namespace GetMany {
     return encodeFrame(GetMany, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<GetMany>): GetMany {
-    return GetMany.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): GetMany {
+    return GetMany.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<GetMany>): number {
+    let bytes = 16
+    if (obj.keys != null) for (const value of obj.keys) bytes += 16 + 16 + value.byteLength
+    if (obj.consistency != null) bytes += 10
+    if (obj.maxAgeMs != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: GetMany, replace: (bytes: Uint8Array) => Uint8Array): GetMany {
+    if (obj.keys != null) obj.keys = obj.keys.map(value => replace(value))
+    return obj
   }
 }
 
@@ -2377,6 +2822,8 @@ export interface GotMany {
 }
 
 export namespace GotMany {
+  export const limits = { values: 1024, refused: 1024 }
+
   export function write (obj: Partial<GotMany>, w: FrameWriter): void {
     if (obj.values != null && obj.values.length > 0) {
       for (const value of obj.values) {
@@ -2395,7 +2842,7 @@ export namespace GotMany {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GotMany>['limits']): GotMany {
+  export function read (reader: FrameReader, end: number): GotMany {
     const obj: any = {
       values: [],
       refused: []
@@ -2404,23 +2851,25 @@ export namespace GotMany {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.values != null && obj.values.length === limits.values) {
-            throw new RangeError('Decode error - repeated field "values" had too many elements')
+          if (obj.values.length === limits.values) {
+            throw new RangeError(`GotMany.values has too many elements, the limit is ${limits.values}`)
           }
 
-          obj.values.push(Got.read(reader, reader.enter(), limits?.values$))
+          reader.count()
+          obj.values.push(Got.read(reader, reader.enter()))
           break
         }
         case 2: {
-          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          obj.freshness = Freshness.read(reader, reader.enter())
           break
         }
         case 3: {
-          if (limits?.refused != null && obj.refused.length === limits.refused) {
-            throw new RangeError('Decode error - repeated field "refused" had too many elements')
+          if (obj.refused.length === limits.refused) {
+            throw new RangeError(`GotMany.refused has too many elements, the limit is ${limits.refused}`)
           }
 
-          obj.refused.push(Refused.read(reader, reader.enter(), limits?.refused$))
+          reader.count()
+          obj.refused.push(Refused.read(reader, reader.enter()))
           break
         }
       }
@@ -2433,8 +2882,21 @@ export namespace GotMany {
     return encodeFrame(GotMany, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<GotMany>): GotMany {
-    return GotMany.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): GotMany {
+    return GotMany.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<GotMany>): number {
+    let bytes = 16
+    if (obj.values != null) for (const value of obj.values) bytes += 16 + Got.size(value)
+    if (obj.freshness != null) bytes += Freshness.size(obj.freshness)
+    if (obj.refused != null) for (const value of obj.refused) bytes += 16 + Refused.size(value)
+    return bytes
+  }
+
+  export function replaceBytes (obj: GotMany, replace: (bytes: Uint8Array) => Uint8Array): GotMany {
+    if (obj.values != null) for (const value of obj.values) Got.replaceBytes(value, replace)
+    return obj
   }
 }
 
@@ -2474,7 +2936,7 @@ export namespace RowFacts {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RowFacts>['limits']): RowFacts {
+  export function read (reader: FrameReader, end: number): RowFacts {
     const obj: any = {
       createRevision: 0,
       modRevision: 0,
@@ -2518,8 +2980,19 @@ export namespace RowFacts {
     return encodeFrame(RowFacts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<RowFacts>): RowFacts {
-    return RowFacts.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): RowFacts {
+    return RowFacts.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<RowFacts>): number {
+    let bytes = 16
+    if (obj.createRevision != null) bytes += 10
+    if (obj.modRevision != null) bytes += 10
+    if (obj.version != null) bytes += 10
+    if (obj.lease != null) bytes += 10
+    if (obj.modTime != null) bytes += 10
+    if (obj.ttlMs != null) bytes += 10
+    return bytes
   }
 }
 
@@ -2544,7 +3017,7 @@ export namespace Freshness {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Freshness>['limits']): Freshness {
+  export function read (reader: FrameReader, end: number): Freshness {
     const obj: any = {
       revision: 0
     }
@@ -2573,8 +3046,16 @@ export namespace Freshness {
     return encodeFrame(Freshness, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Freshness>): Freshness {
-    return Freshness.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Freshness {
+    return Freshness.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Freshness>): number {
+    let bytes = 16
+    if (obj.revision != null) bytes += 10
+    if (obj.ageMs != null) bytes += 10
+    if (obj.index != null) bytes += 10
+    return bytes
   }
 }
 
@@ -2599,7 +3080,7 @@ export namespace Row {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Row>['limits']): Row {
+  export function read (reader: FrameReader, end: number): Row {
     const obj: any = {
       key: noBytes,
       value: noBytes
@@ -2616,7 +3097,7 @@ export namespace Row {
           break
         }
         case 3: {
-          obj.facts = RowFacts.read(reader, reader.enter(), limits?.facts)
+          obj.facts = RowFacts.read(reader, reader.enter())
           break
         }
       }
@@ -2629,8 +3110,22 @@ export namespace Row {
     return encodeFrame(Row, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Row>): Row {
-    return Row.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Row {
+    return Row.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Row>): number {
+    let bytes = 16
+    if (obj.key != null) bytes += 16 + obj.key.byteLength
+    if (obj.value != null) bytes += 16 + obj.value.byteLength
+    if (obj.facts != null) bytes += RowFacts.size(obj.facts)
+    return bytes
+  }
+
+  export function replaceBytes (obj: Row, replace: (bytes: Uint8Array) => Uint8Array): Row {
+    if (obj.key != null) obj.key = replace(obj.key)
+    if (obj.value != null) obj.value = replace(obj.value)
+    return obj
   }
 }
 
@@ -2695,7 +3190,7 @@ export namespace Scan {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Scan>['limits']): Scan {
+  export function read (reader: FrameReader, end: number): Scan {
     const obj: any = {
       from: noBytes,
       limit: 0,
@@ -2760,8 +3255,30 @@ export namespace Scan {
     return encodeFrame(Scan, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Scan>): Scan {
-    return Scan.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Scan {
+    return Scan.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Scan>): number {
+    let bytes = 16
+    if (obj.from != null) bytes += 16 + obj.from.byteLength
+    if (obj.to != null) bytes += 16 + obj.to.byteLength
+    if (obj.limit != null) bytes += 10
+    if (obj.keysOnly != null) bytes += 10
+    if (obj.reverse != null) bytes += 10
+    if (obj.consistency != null) bytes += 10
+    if (obj.maxAgeMs != null) bytes += 10
+    if (obj.ttls != null) bytes += 10
+    if (obj.view != null) bytes += 16 + 3 * obj.view.length
+    if (obj.keepsView != null) bytes += 10
+    if (obj.jumps != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: Scan, replace: (bytes: Uint8Array) => Uint8Array): Scan {
+    if (obj.from != null) obj.from = replace(obj.from)
+    if (obj.to != null) obj.to = replace(obj.to)
+    return obj
   }
 }
 
@@ -2774,6 +3291,8 @@ export interface RowList {
 }
 
 export namespace RowList {
+  export const limits = { rows: 65536 }
+
   export function write (obj: Partial<RowList>, w: FrameWriter): void {
     if (obj.rows != null && obj.rows.length > 0) {
       for (const value of obj.rows) {
@@ -2798,7 +3317,7 @@ export namespace RowList {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RowList>['limits']): RowList {
+  export function read (reader: FrameReader, end: number): RowList {
     const obj: any = {
       rows: [],
       more: false
@@ -2807,11 +3326,12 @@ export namespace RowList {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.rows != null && obj.rows.length === limits.rows) {
-            throw new RangeError('Decode error - repeated field "rows" had too many elements')
+          if (obj.rows.length === limits.rows) {
+            throw new RangeError(`RowList.rows has too many elements, the limit is ${limits.rows}`)
           }
 
-          obj.rows.push(Row.read(reader, reader.enter(), limits?.rows$))
+          reader.count()
+          obj.rows.push(Row.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -2819,7 +3339,7 @@ export namespace RowList {
           break
         }
         case 3: {
-          obj.freshness = Freshness.read(reader, reader.enter(), limits?.freshness)
+          obj.freshness = Freshness.read(reader, reader.enter())
           break
         }
         case 5: {
@@ -2840,8 +3360,24 @@ export namespace RowList {
     return encodeFrame(RowList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<RowList>): RowList {
-    return RowList.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): RowList {
+    return RowList.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<RowList>): number {
+    let bytes = 16
+    if (obj.rows != null) for (const value of obj.rows) bytes += 16 + Row.size(value)
+    if (obj.more != null) bytes += 10
+    if (obj.freshness != null) bytes += Freshness.size(obj.freshness)
+    if (obj.view != null) bytes += 16 + 3 * obj.view.length
+    if (obj.jumps != null) bytes += 16 + obj.jumps.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: RowList, replace: (bytes: Uint8Array) => Uint8Array): RowList {
+    if (obj.rows != null) for (const value of obj.rows) Row.replaceBytes(value, replace)
+    if (obj.jumps != null) obj.jumps = replace(obj.jumps)
+    return obj
   }
 }
 
@@ -2886,7 +3422,7 @@ export namespace Changes {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Changes>['limits']): Changes {
+  export function read (reader: FrameReader, end: number): Changes {
     const obj: any = {
       from: noBytes,
       revision: 0,
@@ -2935,8 +3471,27 @@ export namespace Changes {
     return encodeFrame(Changes, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Changes>): Changes {
-    return Changes.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Changes {
+    return Changes.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Changes>): number {
+    let bytes = 16
+    if (obj.from != null) bytes += 16 + obj.from.byteLength
+    if (obj.to != null) bytes += 16 + obj.to.byteLength
+    if (obj.revision != null) bytes += 10
+    if (obj.skip != null) bytes += 10
+    if (obj.waitMs != null) bytes += 10
+    if (obj.maxBytes != null) bytes += 10
+    if (obj.expiredFrom != null) bytes += 16 + obj.expiredFrom.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: Changes, replace: (bytes: Uint8Array) => Uint8Array): Changes {
+    if (obj.from != null) obj.from = replace(obj.from)
+    if (obj.to != null) obj.to = replace(obj.to)
+    if (obj.expiredFrom != null) obj.expiredFrom = replace(obj.expiredFrom)
+    return obj
   }
 }
 
@@ -2949,6 +3504,8 @@ export interface ChangeList {
 }
 
 export namespace ChangeList {
+  export const limits = { changes: 65536 }
+
   export function write (obj: Partial<ChangeList>, w: FrameWriter): void {
     if (obj.changes != null && obj.changes.length > 0) {
       for (const value of obj.changes) {
@@ -2973,7 +3530,7 @@ export namespace ChangeList {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ChangeList>['limits']): ChangeList {
+  export function read (reader: FrameReader, end: number): ChangeList {
     const obj: any = {
       changes: [],
       next: 0,
@@ -2983,11 +3540,12 @@ export namespace ChangeList {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.changes != null && obj.changes.length === limits.changes) {
-            throw new RangeError('Decode error - repeated field "changes" had too many elements')
+          if (obj.changes.length === limits.changes) {
+            throw new RangeError(`ChangeList.changes has too many elements, the limit is ${limits.changes}`)
           }
 
-          obj.changes.push(RowChange.read(reader, reader.enter(), limits?.changes$))
+          reader.count()
+          obj.changes.push(RowChange.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -3016,8 +3574,24 @@ export namespace ChangeList {
     return encodeFrame(ChangeList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ChangeList>): ChangeList {
-    return ChangeList.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ChangeList {
+    return ChangeList.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ChangeList>): number {
+    let bytes = 16
+    if (obj.changes != null) for (const value of obj.changes) bytes += 16 + RowChange.size(value)
+    if (obj.next != null) bytes += 10
+    if (obj.nextSkip != null) bytes += 10
+    if (obj.compacted != null) bytes += 10
+    if (obj.nextExpired != null) bytes += 16 + obj.nextExpired.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: ChangeList, replace: (bytes: Uint8Array) => Uint8Array): ChangeList {
+    if (obj.changes != null) for (const value of obj.changes) RowChange.replaceBytes(value, replace)
+    if (obj.nextExpired != null) obj.nextExpired = replace(obj.nextExpired)
+    return obj
   }
 }
 
@@ -3042,7 +3616,7 @@ export namespace RowChange {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RowChange>['limits']): RowChange {
+  export function read (reader: FrameReader, end: number): RowChange {
     const obj: any = {
       deleted: noBytes,
       revision: 0
@@ -3051,7 +3625,7 @@ export namespace RowChange {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          obj.row = Row.read(reader, reader.enter(), limits?.row)
+          obj.row = Row.read(reader, reader.enter())
           break
         }
         case 2: {
@@ -3072,8 +3646,22 @@ export namespace RowChange {
     return encodeFrame(RowChange, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<RowChange>): RowChange {
-    return RowChange.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): RowChange {
+    return RowChange.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<RowChange>): number {
+    let bytes = 16
+    if (obj.row != null) bytes += Row.size(obj.row)
+    if (obj.deleted != null) bytes += 16 + obj.deleted.byteLength
+    if (obj.revision != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: RowChange, replace: (bytes: Uint8Array) => Uint8Array): RowChange {
+    if (obj.row != null) Row.replaceBytes(obj.row, replace)
+    if (obj.deleted != null) obj.deleted = replace(obj.deleted)
+    return obj
   }
 }
 
@@ -3085,6 +3673,8 @@ export interface KeepAlive {
 }
 
 export namespace KeepAlive {
+  export const limits = { leases: 1024 }
+
   export function write (obj: Partial<KeepAlive>, w: FrameWriter): void {
     if (obj.leases != null && obj.leases.length > 0) {
       for (const value of obj.leases) {
@@ -3105,7 +3695,7 @@ export namespace KeepAlive {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<KeepAlive>['limits']): KeepAlive {
+  export function read (reader: FrameReader, end: number): KeepAlive {
     const obj: any = {
       leases: []
     }
@@ -3113,10 +3703,11 @@ export namespace KeepAlive {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.leases != null && obj.leases.length === limits.leases) {
-            throw new RangeError('Decode error - repeated field "leases" had too many elements')
+          if (obj.leases.length === limits.leases) {
+            throw new RangeError(`KeepAlive.leases has too many elements, the limit is ${limits.leases}`)
           }
 
+          reader.count()
           obj.leases.push((reader.varint ?? reader.wrongType()))
           break
         }
@@ -3129,7 +3720,7 @@ export namespace KeepAlive {
           break
         }
         case 4: {
-          obj.claims = LeaseClaims.read(reader, reader.enter(), limits?.claims)
+          obj.claims = LeaseClaims.read(reader, reader.enter())
           break
         }
       }
@@ -3142,8 +3733,17 @@ export namespace KeepAlive {
     return encodeFrame(KeepAlive, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<KeepAlive>): KeepAlive {
-    return KeepAlive.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): KeepAlive {
+    return KeepAlive.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<KeepAlive>): number {
+    let bytes = 16
+    if (obj.leases != null) for (const value of obj.leases) bytes += 16 + 10
+    if (obj.bare != null) bytes += 10
+    if (obj.readAbsorbed != null) bytes += 10
+    if (obj.claims != null) bytes += LeaseClaims.size(obj.claims)
+    return bytes
   }
 }
 
@@ -3163,7 +3763,7 @@ export namespace LeaseStatus {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseStatus>['limits']): LeaseStatus {
+  export function read (reader: FrameReader, end: number): LeaseStatus {
     const obj: any = {
       lease: 0
     }
@@ -3188,8 +3788,15 @@ export namespace LeaseStatus {
     return encodeFrame(LeaseStatus, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseStatus>): LeaseStatus {
-    return LeaseStatus.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LeaseStatus {
+    return LeaseStatus.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<LeaseStatus>): number {
+    let bytes = 16
+    if (obj.lease != null) bytes += 10
+    if (obj.claim != null) bytes += 16 + 3 * obj.claim.length
+    return bytes
   }
 }
 
@@ -3209,7 +3816,7 @@ export namespace ListLeases {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ListLeases>['limits']): ListLeases {
+  export function read (reader: FrameReader, end: number): ListLeases {
     const obj: any = {
       after: 0,
       limit: 0
@@ -3235,8 +3842,15 @@ export namespace ListLeases {
     return encodeFrame(ListLeases, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ListLeases>): ListLeases {
-    return ListLeases.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ListLeases {
+    return ListLeases.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ListLeases>): number {
+    let bytes = 16
+    if (obj.after != null) bytes += 10
+    if (obj.limit != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3256,7 +3870,7 @@ export namespace Lease {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Lease>['limits']): Lease {
+  export function read (reader: FrameReader, end: number): Lease {
     const obj: any = {
       id: 0,
       ttlMs: 0
@@ -3282,8 +3896,15 @@ export namespace Lease {
     return encodeFrame(Lease, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Lease>): Lease {
-    return Lease.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Lease {
+    return Lease.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Lease>): number {
+    let bytes = 16
+    if (obj.id != null) bytes += 10
+    if (obj.ttlMs != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3295,6 +3916,8 @@ export interface LeaseList {
 }
 
 export namespace LeaseList {
+  export const limits = { leases: 65536 }
+
   export function write (obj: Partial<LeaseList>, w: FrameWriter): void {
     if (obj.leases != null && obj.leases.length > 0) {
       for (const value of obj.leases) {
@@ -3315,7 +3938,7 @@ export namespace LeaseList {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseList>['limits']): LeaseList {
+  export function read (reader: FrameReader, end: number): LeaseList {
     const obj: any = {
       leases: [],
       more: false
@@ -3324,11 +3947,12 @@ export namespace LeaseList {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.leases != null && obj.leases.length === limits.leases) {
-            throw new RangeError('Decode error - repeated field "leases" had too many elements')
+          if (obj.leases.length === limits.leases) {
+            throw new RangeError(`LeaseList.leases has too many elements, the limit is ${limits.leases}`)
           }
 
-          obj.leases.push(Lease.read(reader, reader.enter(), limits?.leases$))
+          reader.count()
+          obj.leases.push(Lease.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -3353,8 +3977,17 @@ export namespace LeaseList {
     return encodeFrame(LeaseList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseList>): LeaseList {
-    return LeaseList.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LeaseList {
+    return LeaseList.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<LeaseList>): number {
+    let bytes = 16
+    if (obj.leases != null) for (const value of obj.leases) bytes += 16 + Lease.size(value)
+    if (obj.more != null) bytes += 10
+    if (obj.absorbedRevision != null) bytes += 10
+    if (obj.checksTickets != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3367,6 +4000,8 @@ export interface LeaseState {
 }
 
 export namespace LeaseState {
+  export const limits = { keys: 65536 }
+
   export function write (obj: Partial<LeaseState>, w: FrameWriter): void {
     if ((obj.ttlMs != null && obj.ttlMs !== 0)) {
       w.varint(8, obj.ttlMs >>> 0)
@@ -3391,7 +4026,7 @@ export namespace LeaseState {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaseState>['limits']): LeaseState {
+  export function read (reader: FrameReader, end: number): LeaseState {
     const obj: any = {
       ttlMs: 0,
       remainingMs: 0,
@@ -3409,10 +4044,11 @@ export namespace LeaseState {
           break
         }
         case 3: {
-          if (limits?.keys != null && obj.keys.length === limits.keys) {
-            throw new RangeError('Decode error - repeated field "keys" had too many elements')
+          if (obj.keys.length === limits.keys) {
+            throw new RangeError(`LeaseState.keys has too many elements, the limit is ${limits.keys}`)
           }
 
+          reader.count()
           obj.keys.push(reader.bytes())
           break
         }
@@ -3434,8 +4070,23 @@ export namespace LeaseState {
     return encodeFrame(LeaseState, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaseState>): LeaseState {
-    return LeaseState.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LeaseState {
+    return LeaseState.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<LeaseState>): number {
+    let bytes = 16
+    if (obj.ttlMs != null) bytes += 10
+    if (obj.remainingMs != null) bytes += 10
+    if (obj.keys != null) for (const value of obj.keys) bytes += 16 + 16 + value.byteLength
+    if (obj.holder != null) bytes += 16 + 3 * obj.holder.length
+    if (obj.hasClaim != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: LeaseState, replace: (bytes: Uint8Array) => Uint8Array): LeaseState {
+    if (obj.keys != null) obj.keys = obj.keys.map(value => replace(value))
+    return obj
   }
 }
 
@@ -3455,7 +4106,7 @@ export namespace Publish {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Publish>['limits']): Publish {
+  export function read (reader: FrameReader, end: number): Publish {
     const obj: any = {
       topic: '',
       data: noBytes
@@ -3481,8 +4132,20 @@ export namespace Publish {
     return encodeFrame(Publish, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Publish>): Publish {
-    return Publish.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Publish {
+    return Publish.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Publish>): number {
+    let bytes = 16
+    if (obj.topic != null) bytes += 16 + 3 * obj.topic.length
+    if (obj.data != null) bytes += 16 + obj.data.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: Publish, replace: (bytes: Uint8Array) => Uint8Array): Publish {
+    if (obj.data != null) obj.data = replace(obj.data)
+    return obj
   }
 }
 
@@ -3497,7 +4160,7 @@ export namespace Published {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Published>['limits']): Published {
+  export function read (reader: FrameReader, end: number): Published {
     const obj: any = {
       subscribers: 0
     }
@@ -3518,8 +4181,14 @@ export namespace Published {
     return encodeFrame(Published, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Published>): Published {
-    return Published.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Published {
+    return Published.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Published>): number {
+    let bytes = 16
+    if (obj.subscribers != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3549,7 +4218,7 @@ export namespace WaitForItems {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WaitForItems>['limits']): WaitForItems {
+  export function read (reader: FrameReader, end: number): WaitForItems {
     const obj: any = {
       queue: '',
       limit: 0,
@@ -3585,8 +4254,17 @@ export namespace WaitForItems {
     return encodeFrame(WaitForItems, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<WaitForItems>): WaitForItems {
-    return WaitForItems.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): WaitForItems {
+    return WaitForItems.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<WaitForItems>): number {
+    let bytes = 16
+    if (obj.queue != null) bytes += 16 + 3 * obj.queue.length
+    if (obj.limit != null) bytes += 10
+    if (obj.after != null) bytes += 10
+    if (obj.waitMs != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3606,7 +4284,7 @@ export namespace ItemsAwaited {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ItemsAwaited>['limits']): ItemsAwaited {
+  export function read (reader: FrameReader, end: number): ItemsAwaited {
     const obj: any = {
       take: false,
       declined: false
@@ -3632,8 +4310,15 @@ export namespace ItemsAwaited {
     return encodeFrame(ItemsAwaited, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ItemsAwaited>): ItemsAwaited {
-    return ItemsAwaited.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ItemsAwaited {
+    return ItemsAwaited.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ItemsAwaited>): number {
+    let bytes = 16
+    if (obj.take != null) bytes += 10
+    if (obj.declined != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3648,7 +4333,7 @@ export namespace ReadUnattended {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadUnattended>['limits']): ReadUnattended {
+  export function read (reader: FrameReader, end: number): ReadUnattended {
     const obj: any = {
       queue: ''
     }
@@ -3669,8 +4354,14 @@ export namespace ReadUnattended {
     return encodeFrame(ReadUnattended, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadUnattended>): ReadUnattended {
-    return ReadUnattended.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadUnattended {
+    return ReadUnattended.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadUnattended>): number {
+    let bytes = 16
+    if (obj.queue != null) bytes += 16 + 3 * obj.queue.length
+    return bytes
   }
 }
 
@@ -3690,7 +4381,7 @@ export namespace Unattended {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Unattended>['limits']): Unattended {
+  export function read (reader: FrameReader, end: number): Unattended {
     const obj: any = {
       ms: 0,
       oldestReadyMs: 0
@@ -3716,8 +4407,15 @@ export namespace Unattended {
     return encodeFrame(Unattended, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Unattended>): Unattended {
-    return Unattended.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Unattended {
+    return Unattended.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Unattended>): number {
+    let bytes = 16
+    if (obj.ms != null) bytes += 10
+    if (obj.oldestReadyMs != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3732,7 +4430,7 @@ export namespace ListBacklogs {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ListBacklogs>['limits']): ListBacklogs {
+  export function read (reader: FrameReader, end: number): ListBacklogs {
     const obj: any = {
       limit: 0
     }
@@ -3753,8 +4451,14 @@ export namespace ListBacklogs {
     return encodeFrame(ListBacklogs, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ListBacklogs>): ListBacklogs {
-    return ListBacklogs.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ListBacklogs {
+    return ListBacklogs.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ListBacklogs>): number {
+    let bytes = 16
+    if (obj.limit != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3764,6 +4468,8 @@ export interface BacklogList {
 }
 
 export namespace BacklogList {
+  export const limits = { queues: 65536 }
+
   export function write (obj: Partial<BacklogList>, w: FrameWriter): void {
     if (obj.queues != null && obj.queues.length > 0) {
       for (const value of obj.queues) {
@@ -3776,7 +4482,7 @@ export namespace BacklogList {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BacklogList>['limits']): BacklogList {
+  export function read (reader: FrameReader, end: number): BacklogList {
     const obj: any = {
       queues: [],
       more: false
@@ -3785,10 +4491,11 @@ export namespace BacklogList {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.queues != null && obj.queues.length === limits.queues) {
-            throw new RangeError('Decode error - repeated field "queues" had too many elements')
+          if (obj.queues.length === limits.queues) {
+            throw new RangeError(`BacklogList.queues has too many elements, the limit is ${limits.queues}`)
           }
 
+          reader.count()
           obj.queues.push(reader.string())
           break
         }
@@ -3806,8 +4513,15 @@ export namespace BacklogList {
     return encodeFrame(BacklogList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<BacklogList>): BacklogList {
-    return BacklogList.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): BacklogList {
+    return BacklogList.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<BacklogList>): number {
+    let bytes = 16
+    if (obj.queues != null) for (const value of obj.queues) bytes += 16 + 16 + 3 * value.length
+    if (obj.more != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3827,7 +4541,7 @@ export namespace CountTickets {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CountTickets>['limits']): CountTickets {
+  export function read (reader: FrameReader, end: number): CountTickets {
     const obj: any = {
       semaphore: '',
       permits: 0
@@ -3853,8 +4567,15 @@ export namespace CountTickets {
     return encodeFrame(CountTickets, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<CountTickets>): CountTickets {
-    return CountTickets.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): CountTickets {
+    return CountTickets.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<CountTickets>): number {
+    let bytes = 16
+    if (obj.semaphore != null) bytes += 16 + 3 * obj.semaphore.length
+    if (obj.permits != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3879,7 +4600,7 @@ export namespace TicketCount {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<TicketCount>['limits']): TicketCount {
+  export function read (reader: FrameReader, end: number): TicketCount {
     const obj: any = {
       revision: 0,
       count: 0,
@@ -3910,8 +4631,16 @@ export namespace TicketCount {
     return encodeFrame(TicketCount, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<TicketCount>): TicketCount {
-    return TicketCount.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): TicketCount {
+    return TicketCount.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<TicketCount>): number {
+    let bytes = 16
+    if (obj.revision != null) bytes += 10
+    if (obj.count != null) bytes += 10
+    if (obj.admittedUpTo != null) bytes += 10
+    return bytes
   }
 }
 
@@ -3924,6 +4653,8 @@ export interface UpdateWaits {
 }
 
 export namespace UpdateWaits {
+  export const limits = { add: 512, cancel: 512 }
+
   export function write (obj: Partial<UpdateWaits>, w: FrameWriter): void {
     if ((obj.set != null && obj.set !== '')) {
       w.string(10, obj.set)
@@ -3950,7 +4681,7 @@ export namespace UpdateWaits {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<UpdateWaits>['limits']): UpdateWaits {
+  export function read (reader: FrameReader, end: number): UpdateWaits {
     const obj: any = {
       set: '',
       atLeader: false,
@@ -3974,18 +4705,20 @@ export namespace UpdateWaits {
           break
         }
         case 4: {
-          if (limits?.add != null && obj.add.length === limits.add) {
-            throw new RangeError('Decode error - repeated field "add" had too many elements')
+          if (obj.add.length === limits.add) {
+            throw new RangeError(`UpdateWaits.add has too many elements, the limit is ${limits.add}`)
           }
 
-          obj.add.push(Wait.read(reader, reader.enter(), limits?.add$))
+          reader.count()
+          obj.add.push(Wait.read(reader, reader.enter()))
           break
         }
         case 5: {
-          if (limits?.cancel != null && obj.cancel.length === limits.cancel) {
-            throw new RangeError('Decode error - repeated field "cancel" had too many elements')
+          if (obj.cancel.length === limits.cancel) {
+            throw new RangeError(`UpdateWaits.cancel has too many elements, the limit is ${limits.cancel}`)
           }
 
+          reader.count()
           obj.cancel.push((reader.varint ?? reader.wrongType()))
           break
         }
@@ -3999,8 +4732,23 @@ export namespace UpdateWaits {
     return encodeFrame(UpdateWaits, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<UpdateWaits>): UpdateWaits {
-    return UpdateWaits.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): UpdateWaits {
+    return UpdateWaits.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<UpdateWaits>): number {
+    let bytes = 16
+    if (obj.set != null) bytes += 16 + 3 * obj.set.length
+    if (obj.atLeader != null) bytes += 10
+    if (obj.sequence != null) bytes += 10
+    if (obj.add != null) for (const value of obj.add) bytes += 16 + Wait.size(value)
+    if (obj.cancel != null) for (const value of obj.cancel) bytes += 16 + 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: UpdateWaits, replace: (bytes: Uint8Array) => Uint8Array): UpdateWaits {
+    if (obj.add != null) for (const value of obj.add) Wait.replaceBytes(value, replace)
+    return obj
   }
 }
 
@@ -4030,7 +4778,7 @@ export namespace Wait {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Wait>['limits']): Wait {
+  export function read (reader: FrameReader, end: number): Wait {
     const obj: any = {
       id: 0
     }
@@ -4042,15 +4790,15 @@ export namespace Wait {
           break
         }
         case 2: {
-          obj.changes = Changes.read(reader, reader.enter(), limits?.changes)
+          obj.changes = Changes.read(reader, reader.enter())
           break
         }
         case 3: {
-          obj.listen = Listen.read(reader, reader.enter(), limits?.listen)
+          obj.listen = Listen.read(reader, reader.enter())
           break
         }
         case 4: {
-          obj.waitForItems = WaitForItems.read(reader, reader.enter(), limits?.waitForItems)
+          obj.waitForItems = WaitForItems.read(reader, reader.enter())
           break
         }
       }
@@ -4063,8 +4811,22 @@ export namespace Wait {
     return encodeFrame(Wait, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Wait>): Wait {
-    return Wait.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Wait {
+    return Wait.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Wait>): number {
+    let bytes = 16
+    if (obj.id != null) bytes += 10
+    if (obj.changes != null) bytes += Changes.size(obj.changes)
+    if (obj.listen != null) bytes += Listen.size(obj.listen)
+    if (obj.waitForItems != null) bytes += WaitForItems.size(obj.waitForItems)
+    return bytes
+  }
+
+  export function replaceBytes (obj: Wait, replace: (bytes: Uint8Array) => Uint8Array): Wait {
+    if (obj.changes != null) Changes.replaceBytes(obj.changes, replace)
+    return obj
   }
 }
 
@@ -4099,7 +4861,7 @@ export namespace PollWaits {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PollWaits>['limits']): PollWaits {
+  export function read (reader: FrameReader, end: number): PollWaits {
     const obj: any = {
       set: '',
       atLeader: false,
@@ -4140,8 +4902,18 @@ export namespace PollWaits {
     return encodeFrame(PollWaits, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<PollWaits>): PollWaits {
-    return PollWaits.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): PollWaits {
+    return PollWaits.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<PollWaits>): number {
+    let bytes = 16
+    if (obj.set != null) bytes += 16 + 3 * obj.set.length
+    if (obj.atLeader != null) bytes += 10
+    if (obj.sequence != null) bytes += 10
+    if (obj.waitMs != null) bytes += 10
+    if (obj.updates != null) bytes += 10
+    return bytes
   }
 }
 
@@ -4152,6 +4924,8 @@ export interface WaitAnswers {
 }
 
 export namespace WaitAnswers {
+  export const limits = { answers: 512 }
+
   export function write (obj: Partial<WaitAnswers>, w: FrameWriter): void {
     if (obj.answers != null && obj.answers.length > 0) {
       for (const value of obj.answers) {
@@ -4168,7 +4942,7 @@ export namespace WaitAnswers {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WaitAnswers>['limits']): WaitAnswers {
+  export function read (reader: FrameReader, end: number): WaitAnswers {
     const obj: any = {
       answers: [],
       isLost: false
@@ -4177,15 +4951,16 @@ export namespace WaitAnswers {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.answers != null && obj.answers.length === limits.answers) {
-            throw new RangeError('Decode error - repeated field "answers" had too many elements')
+          if (obj.answers.length === limits.answers) {
+            throw new RangeError(`WaitAnswers.answers has too many elements, the limit is ${limits.answers}`)
           }
 
-          obj.answers.push(WaitAnswer.read(reader, reader.enter(), limits?.answers$))
+          reader.count()
+          obj.answers.push(WaitAnswer.read(reader, reader.enter()))
           break
         }
         case 2: {
-          obj.quiet = QuietMark.read(reader, reader.enter(), limits?.quiet)
+          obj.quiet = QuietMark.read(reader, reader.enter())
           break
         }
         case 3: {
@@ -4202,8 +4977,21 @@ export namespace WaitAnswers {
     return encodeFrame(WaitAnswers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<WaitAnswers>): WaitAnswers {
-    return WaitAnswers.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): WaitAnswers {
+    return WaitAnswers.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<WaitAnswers>): number {
+    let bytes = 16
+    if (obj.answers != null) for (const value of obj.answers) bytes += 16 + WaitAnswer.size(value)
+    if (obj.quiet != null) bytes += QuietMark.size(obj.quiet)
+    if (obj.isLost != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: WaitAnswers, replace: (bytes: Uint8Array) => Uint8Array): WaitAnswers {
+    if (obj.answers != null) for (const value of obj.answers) WaitAnswer.replaceBytes(value, replace)
+    return obj
   }
 }
 
@@ -4238,7 +5026,7 @@ export namespace WaitAnswer {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<WaitAnswer>['limits']): WaitAnswer {
+  export function read (reader: FrameReader, end: number): WaitAnswer {
     const obj: any = {
       id: 0
     }
@@ -4250,19 +5038,19 @@ export namespace WaitAnswer {
           break
         }
         case 2: {
-          obj.failure = Failure.read(reader, reader.enter(), limits?.failure)
+          obj.failure = Failure.read(reader, reader.enter())
           break
         }
         case 3: {
-          obj.changeList = ChangeList.read(reader, reader.enter(), limits?.changeList)
+          obj.changeList = ChangeList.read(reader, reader.enter())
           break
         }
         case 4: {
-          obj.messageList = TopicMessageList.read(reader, reader.enter(), limits?.messageList)
+          obj.messageList = TopicMessageList.read(reader, reader.enter())
           break
         }
         case 5: {
-          obj.itemsAwaited = ItemsAwaited.read(reader, reader.enter(), limits?.itemsAwaited)
+          obj.itemsAwaited = ItemsAwaited.read(reader, reader.enter())
           break
         }
       }
@@ -4275,8 +5063,24 @@ export namespace WaitAnswer {
     return encodeFrame(WaitAnswer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<WaitAnswer>): WaitAnswer {
-    return WaitAnswer.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): WaitAnswer {
+    return WaitAnswer.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<WaitAnswer>): number {
+    let bytes = 16
+    if (obj.id != null) bytes += 10
+    if (obj.failure != null) bytes += Failure.size(obj.failure)
+    if (obj.changeList != null) bytes += ChangeList.size(obj.changeList)
+    if (obj.messageList != null) bytes += TopicMessageList.size(obj.messageList)
+    if (obj.itemsAwaited != null) bytes += ItemsAwaited.size(obj.itemsAwaited)
+    return bytes
+  }
+
+  export function replaceBytes (obj: WaitAnswer, replace: (bytes: Uint8Array) => Uint8Array): WaitAnswer {
+    if (obj.changeList != null) ChangeList.replaceBytes(obj.changeList, replace)
+    if (obj.messageList != null) TopicMessageList.replaceBytes(obj.messageList, replace)
+    return obj
   }
 }
 
@@ -4296,7 +5100,7 @@ export namespace QuietMark {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<QuietMark>['limits']): QuietMark {
+  export function read (reader: FrameReader, end: number): QuietMark {
     const obj: any = {
       lastId: 0,
       revision: 0
@@ -4322,8 +5126,15 @@ export namespace QuietMark {
     return encodeFrame(QuietMark, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<QuietMark>): QuietMark {
-    return QuietMark.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): QuietMark {
+    return QuietMark.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<QuietMark>): number {
+    let bytes = 16
+    if (obj.lastId != null) bytes += 10
+    if (obj.revision != null) bytes += 10
+    return bytes
   }
 }
 
@@ -4353,7 +5164,7 @@ export namespace Listen {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Listen>['limits']): Listen {
+  export function read (reader: FrameReader, end: number): Listen {
     const obj: any = {
       topic: '',
       epoch: 0,
@@ -4389,8 +5200,17 @@ export namespace Listen {
     return encodeFrame(Listen, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Listen>): Listen {
-    return Listen.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Listen {
+    return Listen.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Listen>): number {
+    let bytes = 16
+    if (obj.topic != null) bytes += 16 + 3 * obj.topic.length
+    if (obj.epoch != null) bytes += 10
+    if (obj.position != null) bytes += 10
+    if (obj.waitMs != null) bytes += 10
+    return bytes
   }
 }
 
@@ -4402,6 +5222,8 @@ export interface TopicMessageList {
 }
 
 export namespace TopicMessageList {
+  export const limits = { messages: 65536 }
+
   export function write (obj: Partial<TopicMessageList>, w: FrameWriter): void {
     if (obj.messages != null && obj.messages.length > 0) {
       for (const value of obj.messages) {
@@ -4422,7 +5244,7 @@ export namespace TopicMessageList {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<TopicMessageList>['limits']): TopicMessageList {
+  export function read (reader: FrameReader, end: number): TopicMessageList {
     const obj: any = {
       messages: [],
       epoch: 0,
@@ -4433,11 +5255,12 @@ export namespace TopicMessageList {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.messages != null && obj.messages.length === limits.messages) {
-            throw new RangeError('Decode error - repeated field "messages" had too many elements')
+          if (obj.messages.length === limits.messages) {
+            throw new RangeError(`TopicMessageList.messages has too many elements, the limit is ${limits.messages}`)
           }
 
-          obj.messages.push(TopicMessage.read(reader, reader.enter(), limits?.messages$))
+          reader.count()
+          obj.messages.push(TopicMessage.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -4462,8 +5285,22 @@ export namespace TopicMessageList {
     return encodeFrame(TopicMessageList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<TopicMessageList>): TopicMessageList {
-    return TopicMessageList.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): TopicMessageList {
+    return TopicMessageList.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<TopicMessageList>): number {
+    let bytes = 16
+    if (obj.messages != null) for (const value of obj.messages) bytes += 16 + TopicMessage.size(value)
+    if (obj.epoch != null) bytes += 10
+    if (obj.position != null) bytes += 10
+    if (obj.missed != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: TopicMessageList, replace: (bytes: Uint8Array) => Uint8Array): TopicMessageList {
+    if (obj.messages != null) for (const value of obj.messages) TopicMessage.replaceBytes(value, replace)
+    return obj
   }
 }
 
@@ -4483,7 +5320,7 @@ export namespace TopicMessage {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<TopicMessage>['limits']): TopicMessage {
+  export function read (reader: FrameReader, end: number): TopicMessage {
     const obj: any = {
       data: noBytes,
       publisher: ''
@@ -4509,8 +5346,20 @@ export namespace TopicMessage {
     return encodeFrame(TopicMessage, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<TopicMessage>): TopicMessage {
-    return TopicMessage.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): TopicMessage {
+    return TopicMessage.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<TopicMessage>): number {
+    let bytes = 16
+    if (obj.data != null) bytes += 16 + obj.data.byteLength
+    if (obj.publisher != null) bytes += 16 + 3 * obj.publisher.length
+    return bytes
+  }
+
+  export function replaceBytes (obj: TopicMessage, replace: (bytes: Uint8Array) => Uint8Array): TopicMessage {
+    if (obj.data != null) obj.data = replace(obj.data)
+    return obj
   }
 }
 
@@ -4520,7 +5369,7 @@ export namespace Barrier {
   export function write (obj: Partial<Barrier>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Barrier>['limits']): Barrier {
+  export function read (reader: FrameReader, end: number): Barrier {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -4535,8 +5384,13 @@ export namespace Barrier {
     return encodeFrame(Barrier, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Barrier>): Barrier {
-    return Barrier.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Barrier {
+    return Barrier.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Barrier>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -4566,7 +5420,7 @@ export namespace Index {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Index>['limits']): Index {
+  export function read (reader: FrameReader, end: number): Index {
     const obj: any = {
       index: 0
     }
@@ -4599,8 +5453,17 @@ export namespace Index {
     return encodeFrame(Index, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Index>): Index {
-    return Index.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Index {
+    return Index.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Index>): number {
+    let bytes = 16
+    if (obj.index != null) bytes += 10
+    if (obj.revision != null) bytes += 10
+    if (obj.admitsAll != null) bytes += 10
+    if (obj.bypassesRole != null) bytes += 10
+    return bytes
   }
 }
 
@@ -4615,7 +5478,7 @@ export namespace Members {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Members>['limits']): Members {
+  export function read (reader: FrameReader, end: number): Members {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -4634,8 +5497,14 @@ export namespace Members {
     return encodeFrame(Members, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Members>): Members {
-    return Members.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Members {
+    return Members.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Members>): number {
+    let bytes = 16
+    if (obj.name != null) bytes += 16 + 3 * obj.name.length
+    return bytes
   }
 }
 
@@ -4650,6 +5519,8 @@ export interface MemberList {
 }
 
 export namespace MemberList {
+  export const limits = { members: 4096 }
+
   export function write (obj: Partial<MemberList>, w: FrameWriter): void {
     if (obj.members != null && obj.members.length > 0) {
       for (const value of obj.members) {
@@ -4682,7 +5553,7 @@ export namespace MemberList {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MemberList>['limits']): MemberList {
+  export function read (reader: FrameReader, end: number): MemberList {
     const obj: any = {
       members: [],
       clusterId: noBytes,
@@ -4695,11 +5566,12 @@ export namespace MemberList {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.members != null && obj.members.length === limits.members) {
-            throw new RangeError('Decode error - repeated field "members" had too many elements')
+          if (obj.members.length === limits.members) {
+            throw new RangeError(`MemberList.members has too many elements, the limit is ${limits.members}`)
           }
 
-          obj.members.push(Member.read(reader, reader.enter(), limits?.members$))
+          reader.count()
+          obj.members.push(Member.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -4736,8 +5608,25 @@ export namespace MemberList {
     return encodeFrame(MemberList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<MemberList>): MemberList {
-    return MemberList.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): MemberList {
+    return MemberList.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<MemberList>): number {
+    let bytes = 16
+    if (obj.members != null) for (const value of obj.members) bytes += 16 + Member.size(value)
+    if (obj.clusterId != null) bytes += 16 + obj.clusterId.byteLength
+    if (obj.configurationIndex != null) bytes += 10
+    if (obj.leader != null) bytes += 16 + 3 * obj.leader.length
+    if (obj.term != null) bytes += 10
+    if (obj.provisional != null) bytes += 10
+    if (obj.pending != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: MemberList, replace: (bytes: Uint8Array) => Uint8Array): MemberList {
+    if (obj.clusterId != null) obj.clusterId = replace(obj.clusterId)
+    return obj
   }
 }
 
@@ -4750,6 +5639,8 @@ export interface Member {
 }
 
 export namespace Member {
+  export const limits = { addresses: 256 }
+
   export function write (obj: Partial<Member>, w: FrameWriter): void {
     if ((obj.peer != null && obj.peer !== '')) {
       w.string(10, obj.peer)
@@ -4774,7 +5665,7 @@ export namespace Member {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Member>['limits']): Member {
+  export function read (reader: FrameReader, end: number): Member {
     const obj: any = {
       peer: '',
       incarnation: '',
@@ -4797,10 +5688,11 @@ export namespace Member {
           break
         }
         case 4: {
-          if (limits?.addresses != null && obj.addresses.length === limits.addresses) {
-            throw new RangeError('Decode error - repeated field "addresses" had too many elements')
+          if (obj.addresses.length === limits.addresses) {
+            throw new RangeError(`Member.addresses has too many elements, the limit is ${limits.addresses}`)
           }
 
+          reader.count()
           obj.addresses.push(reader.string())
           break
         }
@@ -4818,8 +5710,18 @@ export namespace Member {
     return encodeFrame(Member, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Member>): Member {
-    return Member.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Member {
+    return Member.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Member>): number {
+    let bytes = 16
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.incarnation != null) bytes += 16 + 3 * obj.incarnation.length
+    if (obj.voter != null) bytes += 10
+    if (obj.addresses != null) for (const value of obj.addresses) bytes += 16 + 16 + 3 * value.length
+    if (obj.name != null) bytes += 16 + 3 * obj.name.length
+    return bytes
   }
 }
 
@@ -4829,7 +5731,7 @@ export namespace Stats {
   export function write (obj: Partial<Stats>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Stats>['limits']): Stats {
+  export function read (reader: FrameReader, end: number): Stats {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -4844,8 +5746,13 @@ export namespace Stats {
     return encodeFrame(Stats, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Stats>): Stats {
-    return Stats.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Stats {
+    return Stats.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Stats>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -4860,7 +5767,7 @@ export namespace StatsJson {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<StatsJson>['limits']): StatsJson {
+  export function read (reader: FrameReader, end: number): StatsJson {
     const obj: any = {
       json: ''
     }
@@ -4881,8 +5788,14 @@ export namespace StatsJson {
     return encodeFrame(StatsJson, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<StatsJson>): StatsJson {
-    return StatsJson.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): StatsJson {
+    return StatsJson.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<StatsJson>): number {
+    let bytes = 16
+    if (obj.json != null) bytes += 16 + 3 * obj.json.length
+    return bytes
   }
 }
 
@@ -4923,7 +5836,7 @@ export namespace Change {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Change>['limits']): Change {
+  export function read (reader: FrameReader, end: number): Change {
     const obj: any = {
       op: ChangeOp.ADD_VOTER,
       peer: '',
@@ -4954,8 +5867,16 @@ export namespace Change {
     return encodeFrame(Change, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Change>): Change {
-    return Change.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Change {
+    return Change.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Change>): number {
+    let bytes = 16
+    if (obj.op != null) bytes += 10
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.incarnation != null) bytes += 16 + 3 * obj.incarnation.length
+    return bytes
   }
 }
 
@@ -4967,6 +5888,8 @@ export interface ChangeMembers {
 }
 
 export namespace ChangeMembers {
+  export const limits = { changes: 1024 }
+
   export function write (obj: Partial<ChangeMembers>, w: FrameWriter): void {
     if (obj.changes != null && obj.changes.length > 0) {
       for (const value of obj.changes) {
@@ -4987,7 +5910,7 @@ export namespace ChangeMembers {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ChangeMembers>['limits']): ChangeMembers {
+  export function read (reader: FrameReader, end: number): ChangeMembers {
     const obj: any = {
       changes: []
     }
@@ -4995,11 +5918,12 @@ export namespace ChangeMembers {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.changes != null && obj.changes.length === limits.changes) {
-            throw new RangeError('Decode error - repeated field "changes" had too many elements')
+          if (obj.changes.length === limits.changes) {
+            throw new RangeError(`ChangeMembers.changes has too many elements, the limit is ${limits.changes}`)
           }
 
-          obj.changes.push(Change.read(reader, reader.enter(), limits?.changes$))
+          reader.count()
+          obj.changes.push(Change.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -5024,8 +5948,17 @@ export namespace ChangeMembers {
     return encodeFrame(ChangeMembers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ChangeMembers>): ChangeMembers {
-    return ChangeMembers.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ChangeMembers {
+    return ChangeMembers.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ChangeMembers>): number {
+    let bytes = 16
+    if (obj.changes != null) for (const value of obj.changes) bytes += 16 + Change.size(value)
+    if (obj.expectedIndex != null) bytes += 10
+    if (obj.force != null) bytes += 10
+    if (obj.leaving != null) bytes += 10
+    return bytes
   }
 }
 
@@ -5079,7 +6012,7 @@ export namespace ChangePolicy {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ChangePolicy>['limits']): ChangePolicy {
+  export function read (reader: FrameReader, end: number): ChangePolicy {
     const obj: any = {
       op: PolicyOp.AUTHORIZE,
       peer: '',
@@ -5123,8 +6056,24 @@ export namespace ChangePolicy {
     return encodeFrame(ChangePolicy, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ChangePolicy>): ChangePolicy {
-    return ChangePolicy.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ChangePolicy {
+    return ChangePolicy.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ChangePolicy>): number {
+    let bytes = 16
+    if (obj.op != null) bytes += 10
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.prefix != null) bytes += 16 + obj.prefix.byteLength
+    if (obj.role != null) bytes += 16 + 3 * obj.role.length
+    if (obj.expectedIndex != null) bytes += 10
+    if (obj.clusterId != null) bytes += 16 + 3 * obj.clusterId.length
+    return bytes
+  }
+
+  export function replaceBytes (obj: ChangePolicy, replace: (bytes: Uint8Array) => Uint8Array): ChangePolicy {
+    if (obj.prefix != null) obj.prefix = replace(obj.prefix)
+    return obj
   }
 }
 
@@ -5134,7 +6083,7 @@ export namespace ReadPolicy {
   export function write (obj: Partial<ReadPolicy>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadPolicy>['limits']): ReadPolicy {
+  export function read (reader: FrameReader, end: number): ReadPolicy {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -5149,8 +6098,13 @@ export namespace ReadPolicy {
     return encodeFrame(ReadPolicy, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadPolicy>): ReadPolicy {
-    return ReadPolicy.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadPolicy {
+    return ReadPolicy.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadPolicy>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -5170,7 +6124,7 @@ export namespace PolicyText {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PolicyText>['limits']): PolicyText {
+  export function read (reader: FrameReader, end: number): PolicyText {
     const obj: any = {
       text: '',
       configurationIndex: 0
@@ -5196,8 +6150,15 @@ export namespace PolicyText {
     return encodeFrame(PolicyText, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<PolicyText>): PolicyText {
-    return PolicyText.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): PolicyText {
+    return PolicyText.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<PolicyText>): number {
+    let bytes = 16
+    if (obj.text != null) bytes += 16 + 3 * obj.text.length
+    if (obj.configurationIndex != null) bytes += 10
+    return bytes
   }
 }
 
@@ -5212,7 +6173,7 @@ export namespace Transfer {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Transfer>['limits']): Transfer {
+  export function read (reader: FrameReader, end: number): Transfer {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -5231,8 +6192,14 @@ export namespace Transfer {
     return encodeFrame(Transfer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Transfer>): Transfer {
-    return Transfer.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Transfer {
+    return Transfer.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Transfer>): number {
+    let bytes = 16
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    return bytes
   }
 }
 
@@ -5257,7 +6224,7 @@ export namespace Join {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Join>['limits']): Join {
+  export function read (reader: FrameReader, end: number): Join {
     const obj: any = {
       body: noBytes,
       publicKey: noBytes,
@@ -5288,8 +6255,23 @@ export namespace Join {
     return encodeFrame(Join, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Join>): Join {
-    return Join.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Join {
+    return Join.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Join>): number {
+    let bytes = 16
+    if (obj.body != null) bytes += 16 + obj.body.byteLength
+    if (obj.publicKey != null) bytes += 16 + obj.publicKey.byteLength
+    if (obj.signature != null) bytes += 16 + obj.signature.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: Join, replace: (bytes: Uint8Array) => Uint8Array): Join {
+    if (obj.body != null) obj.body = replace(obj.body)
+    if (obj.publicKey != null) obj.publicKey = replace(obj.publicKey)
+    if (obj.signature != null) obj.signature = replace(obj.signature)
+    return obj
   }
 }
 
@@ -5309,6 +6291,8 @@ export interface JoinBody {
 }
 
 export namespace JoinBody {
+  export const limits = { addresses: 32 }
+
   export function write (obj: Partial<JoinBody>, w: FrameWriter): void {
     if ((obj.namespace != null && obj.namespace !== '')) {
       w.string(10, obj.namespace)
@@ -5361,7 +6345,7 @@ export namespace JoinBody {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<JoinBody>['limits']): JoinBody {
+  export function read (reader: FrameReader, end: number): JoinBody {
     const obj: any = {
       namespace: '',
       clusterId: noBytes,
@@ -5397,10 +6381,11 @@ export namespace JoinBody {
           break
         }
         case 6: {
-          if (limits?.addresses != null && obj.addresses.length === limits.addresses) {
-            throw new RangeError('Decode error - repeated field "addresses" had too many elements')
+          if (obj.addresses.length === limits.addresses) {
+            throw new RangeError(`JoinBody.addresses has too many elements, the limit is ${limits.addresses}`)
           }
 
+          reader.count()
           obj.addresses.push(reader.string())
           break
         }
@@ -5438,8 +6423,31 @@ export namespace JoinBody {
     return encodeFrame(JoinBody, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<JoinBody>): JoinBody {
-    return JoinBody.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): JoinBody {
+    return JoinBody.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<JoinBody>): number {
+    let bytes = 16
+    if (obj.namespace != null) bytes += 16 + 3 * obj.namespace.length
+    if (obj.clusterId != null) bytes += 16 + obj.clusterId.byteLength
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.incarnation != null) bytes += 16 + 3 * obj.incarnation.length
+    if (obj.voter != null) bytes += 10
+    if (obj.addresses != null) for (const value of obj.addresses) bytes += 16 + 16 + 3 * value.length
+    if (obj.nonce != null) bytes += 16 + obj.nonce.byteLength
+    if (obj.configurationIndex != null) bytes += 10
+    if (obj.byHand != null) bytes += 10
+    if (obj.commandSet != null) bytes += 10
+    if (obj.machineVersion != null) bytes += 10
+    if (obj.isBuiltIn != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: JoinBody, replace: (bytes: Uint8Array) => Uint8Array): JoinBody {
+    if (obj.clusterId != null) obj.clusterId = replace(obj.clusterId)
+    if (obj.nonce != null) obj.nonce = replace(obj.nonce)
+    return obj
   }
 }
 
@@ -5464,7 +6472,7 @@ export namespace Joined {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Joined>['limits']): Joined {
+  export function read (reader: FrameReader, end: number): Joined {
     const obj: any = {
       clusterId: noBytes
     }
@@ -5480,7 +6488,7 @@ export namespace Joined {
           break
         }
         case 3: {
-          obj.members = MemberList.read(reader, reader.enter(), limits?.members)
+          obj.members = MemberList.read(reader, reader.enter())
           break
         }
       }
@@ -5493,8 +6501,22 @@ export namespace Joined {
     return encodeFrame(Joined, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Joined>): Joined {
-    return Joined.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Joined {
+    return Joined.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Joined>): number {
+    let bytes = 16
+    if (obj.clusterId != null) bytes += 16 + obj.clusterId.byteLength
+    if (obj.leader != null) bytes += 16 + 3 * obj.leader.length
+    if (obj.members != null) bytes += MemberList.size(obj.members)
+    return bytes
+  }
+
+  export function replaceBytes (obj: Joined, replace: (bytes: Uint8Array) => Uint8Array): Joined {
+    if (obj.clusterId != null) obj.clusterId = replace(obj.clusterId)
+    if (obj.members != null) MemberList.replaceBytes(obj.members, replace)
+    return obj
   }
 }
 
@@ -5504,7 +6526,7 @@ export namespace ExchangePeers {
   export function write (obj: Partial<ExchangePeers>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ExchangePeers>['limits']): ExchangePeers {
+  export function read (reader: FrameReader, end: number): ExchangePeers {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -5519,8 +6541,13 @@ export namespace ExchangePeers {
     return encodeFrame(ExchangePeers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ExchangePeers>): ExchangePeers {
-    return ExchangePeers.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ExchangePeers {
+    return ExchangePeers.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ExchangePeers>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -5555,7 +6582,7 @@ export namespace PeerInfo {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PeerInfo>['limits']): PeerInfo {
+  export function read (reader: FrameReader, end: number): PeerInfo {
     const obj: any = {
       peer: '',
       ageMs: 0,
@@ -5595,8 +6622,24 @@ export namespace PeerInfo {
     return encodeFrame(PeerInfo, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<PeerInfo>): PeerInfo {
-    return PeerInfo.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): PeerInfo {
+    return PeerInfo.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<PeerInfo>): number {
+    let bytes = 16
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.ageMs != null) bytes += 10
+    if (obj.record != null) bytes += 16 + obj.record.byteLength
+    if (obj.member != null) bytes += 10
+    if (obj.report != null) bytes += 16 + obj.report.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: PeerInfo, replace: (bytes: Uint8Array) => Uint8Array): PeerInfo {
+    if (obj.record != null) obj.record = replace(obj.record)
+    if (obj.report != null) obj.report = replace(obj.report)
+    return obj
   }
 }
 
@@ -5612,6 +6655,8 @@ export interface PeerList {
 }
 
 export namespace PeerList {
+  export const limits = { peers: 4096 }
+
   export function write (obj: Partial<PeerList>, w: FrameWriter): void {
     if (obj.peers != null && obj.peers.length > 0) {
       for (const value of obj.peers) {
@@ -5648,7 +6693,7 @@ export namespace PeerList {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PeerList>['limits']): PeerList {
+  export function read (reader: FrameReader, end: number): PeerList {
     const obj: any = {
       peers: [],
       clusterId: noBytes,
@@ -5658,11 +6703,12 @@ export namespace PeerList {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.peers != null && obj.peers.length === limits.peers) {
-            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          if (obj.peers.length === limits.peers) {
+            throw new RangeError(`PeerList.peers has too many elements, the limit is ${limits.peers}`)
           }
 
-          obj.peers.push(PeerInfo.read(reader, reader.enter(), limits?.peers$))
+          reader.count()
+          obj.peers.push(PeerInfo.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -5703,8 +6749,27 @@ export namespace PeerList {
     return encodeFrame(PeerList, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<PeerList>): PeerList {
-    return PeerList.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): PeerList {
+    return PeerList.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<PeerList>): number {
+    let bytes = 16
+    if (obj.peers != null) for (const value of obj.peers) bytes += 16 + PeerInfo.size(value)
+    if (obj.clusterId != null) bytes += 16 + obj.clusterId.byteLength
+    if (obj.leader != null) bytes += 16 + 3 * obj.leader.length
+    if (obj.configurationIndex != null) bytes += 10
+    if (obj.missingPath != null) bytes += 16 + 3 * obj.missingPath.length
+    if (obj.electionMs != null) bytes += 10
+    if (obj.committed != null) bytes += 10
+    if (obj.waitsFor != null) bytes += 16 + 3 * obj.waitsFor.length
+    return bytes
+  }
+
+  export function replaceBytes (obj: PeerList, replace: (bytes: Uint8Array) => Uint8Array): PeerList {
+    if (obj.peers != null) for (const value of obj.peers) PeerInfo.replaceBytes(value, replace)
+    if (obj.clusterId != null) obj.clusterId = replace(obj.clusterId)
+    return obj
   }
 }
 
@@ -5718,6 +6783,8 @@ export interface Meet {
 }
 
 export namespace Meet {
+  export const limits = { places: 1024, reports: 1024 }
+
   export function write (obj: Partial<Meet>, w: FrameWriter): void {
     if (obj.places != null && obj.places.length > 0) {
       for (const value of obj.places) {
@@ -5748,7 +6815,7 @@ export namespace Meet {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Meet>['limits']): Meet {
+  export function read (reader: FrameReader, end: number): Meet {
     const obj: any = {
       places: [],
       record: noBytes,
@@ -5758,10 +6825,11 @@ export namespace Meet {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.places != null && obj.places.length === limits.places) {
-            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          if (obj.places.length === limits.places) {
+            throw new RangeError(`Meet.places has too many elements, the limit is ${limits.places}`)
           }
 
+          reader.count()
           obj.places.push(reader.bytes())
           break
         }
@@ -5770,10 +6838,11 @@ export namespace Meet {
           break
         }
         case 4: {
-          if (limits?.reports != null && obj.reports.length === limits.reports) {
-            throw new RangeError('Decode error - repeated field "reports" had too many elements')
+          if (obj.reports.length === limits.reports) {
+            throw new RangeError(`Meet.reports has too many elements, the limit is ${limits.reports}`)
           }
 
+          reader.count()
           obj.reports.push(reader.bytes())
           break
         }
@@ -5786,7 +6855,7 @@ export namespace Meet {
           break
         }
         case 6: {
-          obj.forming = Forming.read(reader, reader.enter(), limits?.forming)
+          obj.forming = Forming.read(reader, reader.enter())
           break
         }
       }
@@ -5799,8 +6868,26 @@ export namespace Meet {
     return encodeFrame(Meet, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Meet>): Meet {
-    return Meet.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Meet {
+    return Meet.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Meet>): number {
+    let bytes = 16
+    if (obj.places != null) for (const value of obj.places) bytes += 16 + 16 + value.byteLength
+    if (obj.record != null) bytes += 16 + obj.record.byteLength
+    if (obj.reports != null) for (const value of obj.reports) bytes += 16 + 16 + value.byteLength
+    if (obj.askBack != null) bytes += 10
+    if (obj.witness != null) bytes += 10
+    if (obj.forming != null) bytes += Forming.size(obj.forming)
+    return bytes
+  }
+
+  export function replaceBytes (obj: Meet, replace: (bytes: Uint8Array) => Uint8Array): Meet {
+    if (obj.places != null) obj.places = obj.places.map(value => replace(value))
+    if (obj.record != null) obj.record = replace(obj.record)
+    if (obj.reports != null) obj.reports = obj.reports.map(value => replace(value))
+    return obj
   }
 }
 
@@ -5809,6 +6896,8 @@ export interface Forming {
 }
 
 export namespace Forming {
+  export const limits = { names: 64 }
+
   export function write (obj: Partial<Forming>, w: FrameWriter): void {
     if (obj.names != null && obj.names.length > 0) {
       for (const value of obj.names) {
@@ -5817,7 +6906,7 @@ export namespace Forming {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Forming>['limits']): Forming {
+  export function read (reader: FrameReader, end: number): Forming {
     const obj: any = {
       names: []
     }
@@ -5825,10 +6914,11 @@ export namespace Forming {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.names != null && obj.names.length === limits.names) {
-            throw new RangeError('Decode error - repeated field "names" had too many elements')
+          if (obj.names.length === limits.names) {
+            throw new RangeError(`Forming.names has too many elements, the limit is ${limits.names}`)
           }
 
+          reader.count()
           obj.names.push(reader.string())
           break
         }
@@ -5842,8 +6932,14 @@ export namespace Forming {
     return encodeFrame(Forming, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Forming>): Forming {
-    return Forming.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Forming {
+    return Forming.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Forming>): number {
+    let bytes = 16
+    if (obj.names != null) for (const value of obj.names) bytes += 16 + 16 + 3 * value.length
+    return bytes
   }
 }
 
@@ -5855,6 +6951,8 @@ export interface Met {
 }
 
 export namespace Met {
+  export const limits = { peers: 4096, places: 1024 }
+
   export function write (obj: Partial<Met>, w: FrameWriter): void {
     if (obj.peers != null && obj.peers.length > 0) {
       for (const value of obj.peers) {
@@ -5877,7 +6975,7 @@ export namespace Met {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Met>['limits']): Met {
+  export function read (reader: FrameReader, end: number): Met {
     const obj: any = {
       peers: [],
       dormant: false,
@@ -5887,11 +6985,12 @@ export namespace Met {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.peers != null && obj.peers.length === limits.peers) {
-            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          if (obj.peers.length === limits.peers) {
+            throw new RangeError(`Met.peers has too many elements, the limit is ${limits.peers}`)
           }
 
-          obj.peers.push(PeerInfo.read(reader, reader.enter(), limits?.peers$))
+          reader.count()
+          obj.peers.push(PeerInfo.read(reader, reader.enter()))
           break
         }
         case 2: {
@@ -5899,11 +6998,12 @@ export namespace Met {
           break
         }
         case 3: {
-          if (limits?.places != null && obj.places.length === limits.places) {
-            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          if (obj.places.length === limits.places) {
+            throw new RangeError(`Met.places has too many elements, the limit is ${limits.places}`)
           }
 
-          obj.places.push(Place.read(reader, reader.enter(), limits?.places$))
+          reader.count()
+          obj.places.push(Place.read(reader, reader.enter()))
           break
         }
         case 4: {
@@ -5920,8 +7020,24 @@ export namespace Met {
     return encodeFrame(Met, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Met>): Met {
-    return Met.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Met {
+    return Met.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Met>): number {
+    let bytes = 16
+    if (obj.peers != null) for (const value of obj.peers) bytes += 16 + PeerInfo.size(value)
+    if (obj.dormant != null) bytes += 10
+    if (obj.places != null) for (const value of obj.places) bytes += 16 + Place.size(value)
+    if (obj.hosted != null) bytes += 16 + obj.hosted.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: Met, replace: (bytes: Uint8Array) => Uint8Array): Met {
+    if (obj.peers != null) for (const value of obj.peers) PeerInfo.replaceBytes(value, replace)
+    if (obj.places != null) for (const value of obj.places) Place.replaceBytes(value, replace)
+    if (obj.hosted != null) obj.hosted = replace(obj.hosted)
+    return obj
   }
 }
 
@@ -5932,6 +7048,8 @@ export interface Place {
 }
 
 export namespace Place {
+  export const limits = { peers: 64 }
+
   export function write (obj: Partial<Place>, w: FrameWriter): void {
     if (obj.peers != null && obj.peers.length > 0) {
       for (const value of obj.peers) {
@@ -5948,7 +7066,7 @@ export namespace Place {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Place>['limits']): Place {
+  export function read (reader: FrameReader, end: number): Place {
     const obj: any = {
       peers: []
     }
@@ -5956,10 +7074,11 @@ export namespace Place {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.peers != null && obj.peers.length === limits.peers) {
-            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          if (obj.peers.length === limits.peers) {
+            throw new RangeError(`Place.peers has too many elements, the limit is ${limits.peers}`)
           }
 
+          reader.count()
           obj.peers.push((reader.varint ?? reader.wrongType()) >>> 0)
           break
         }
@@ -5981,8 +7100,21 @@ export namespace Place {
     return encodeFrame(Place, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Place>): Place {
-    return Place.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Place {
+    return Place.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Place>): number {
+    let bytes = 16
+    if (obj.peers != null) for (const value of obj.peers) bytes += 16 + 10
+    if (obj.report != null) bytes += 16 + obj.report.byteLength
+    if (obj.dormant != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: Place, replace: (bytes: Uint8Array) => Uint8Array): Place {
+    if (obj.report != null) obj.report = replace(obj.report)
+    return obj
   }
 }
 
@@ -5991,6 +7123,8 @@ export interface FindHosts {
 }
 
 export namespace FindHosts {
+  export const limits = { places: 1024 }
+
   export function write (obj: Partial<FindHosts>, w: FrameWriter): void {
     if (obj.places != null && obj.places.length > 0) {
       for (const value of obj.places) {
@@ -5999,7 +7133,7 @@ export namespace FindHosts {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<FindHosts>['limits']): FindHosts {
+  export function read (reader: FrameReader, end: number): FindHosts {
     const obj: any = {
       places: []
     }
@@ -6007,10 +7141,11 @@ export namespace FindHosts {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.places != null && obj.places.length === limits.places) {
-            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          if (obj.places.length === limits.places) {
+            throw new RangeError(`FindHosts.places has too many elements, the limit is ${limits.places}`)
           }
 
+          reader.count()
           obj.places.push(reader.bytes())
           break
         }
@@ -6024,8 +7159,19 @@ export namespace FindHosts {
     return encodeFrame(FindHosts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<FindHosts>): FindHosts {
-    return FindHosts.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): FindHosts {
+    return FindHosts.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<FindHosts>): number {
+    let bytes = 16
+    if (obj.places != null) for (const value of obj.places) bytes += 16 + 16 + value.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: FindHosts, replace: (bytes: Uint8Array) => Uint8Array): FindHosts {
+    if (obj.places != null) obj.places = obj.places.map(value => replace(value))
+    return obj
   }
 }
 
@@ -6034,6 +7180,8 @@ export interface StopHosting {
 }
 
 export namespace StopHosting {
+  export const limits = { places: 1024 }
+
   export function write (obj: Partial<StopHosting>, w: FrameWriter): void {
     if (obj.places != null && obj.places.length > 0) {
       for (const value of obj.places) {
@@ -6042,7 +7190,7 @@ export namespace StopHosting {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<StopHosting>['limits']): StopHosting {
+  export function read (reader: FrameReader, end: number): StopHosting {
     const obj: any = {
       places: []
     }
@@ -6050,10 +7198,11 @@ export namespace StopHosting {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.places != null && obj.places.length === limits.places) {
-            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          if (obj.places.length === limits.places) {
+            throw new RangeError(`StopHosting.places has too many elements, the limit is ${limits.places}`)
           }
 
+          reader.count()
           obj.places.push(reader.bytes())
           break
         }
@@ -6067,8 +7216,19 @@ export namespace StopHosting {
     return encodeFrame(StopHosting, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<StopHosting>): StopHosting {
-    return StopHosting.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): StopHosting {
+    return StopHosting.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<StopHosting>): number {
+    let bytes = 16
+    if (obj.places != null) for (const value of obj.places) bytes += 16 + 16 + value.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: StopHosting, replace: (bytes: Uint8Array) => Uint8Array): StopHosting {
+    if (obj.places != null) obj.places = obj.places.map(value => replace(value))
+    return obj
   }
 }
 
@@ -6077,6 +7237,8 @@ export interface Hosts {
 }
 
 export namespace Hosts {
+  export const limits = { peers: 4096 }
+
   export function write (obj: Partial<Hosts>, w: FrameWriter): void {
     if (obj.peers != null && obj.peers.length > 0) {
       for (const value of obj.peers) {
@@ -6085,7 +7247,7 @@ export namespace Hosts {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Hosts>['limits']): Hosts {
+  export function read (reader: FrameReader, end: number): Hosts {
     const obj: any = {
       peers: []
     }
@@ -6093,11 +7255,12 @@ export namespace Hosts {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.peers != null && obj.peers.length === limits.peers) {
-            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          if (obj.peers.length === limits.peers) {
+            throw new RangeError(`Hosts.peers has too many elements, the limit is ${limits.peers}`)
           }
 
-          obj.peers.push(PeerInfo.read(reader, reader.enter(), limits?.peers$))
+          reader.count()
+          obj.peers.push(PeerInfo.read(reader, reader.enter()))
           break
         }
       }
@@ -6110,8 +7273,19 @@ export namespace Hosts {
     return encodeFrame(Hosts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Hosts>): Hosts {
-    return Hosts.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Hosts {
+    return Hosts.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Hosts>): number {
+    let bytes = 16
+    if (obj.peers != null) for (const value of obj.peers) bytes += 16 + PeerInfo.size(value)
+    return bytes
+  }
+
+  export function replaceBytes (obj: Hosts, replace: (bytes: Uint8Array) => Uint8Array): Hosts {
+    if (obj.peers != null) for (const value of obj.peers) PeerInfo.replaceBytes(value, replace)
+    return obj
   }
 }
 
@@ -6131,7 +7305,7 @@ export namespace Introduce {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Introduce>['limits']): Introduce {
+  export function read (reader: FrameReader, end: number): Introduce {
     const obj: any = {
       peer: ''
     }
@@ -6156,8 +7330,20 @@ export namespace Introduce {
     return encodeFrame(Introduce, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Introduce>): Introduce {
-    return Introduce.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Introduce {
+    return Introduce.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Introduce>): number {
+    let bytes = 16
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.record != null) bytes += 16 + obj.record.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: Introduce, replace: (bytes: Uint8Array) => Uint8Array): Introduce {
+    if (obj.record != null) obj.record = replace(obj.record)
+    return obj
   }
 }
 
@@ -6177,7 +7363,7 @@ export namespace Introduction {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Introduction>['limits']): Introduction {
+  export function read (reader: FrameReader, end: number): Introduction {
     const obj: any = {
       connected: false
     }
@@ -6202,8 +7388,15 @@ export namespace Introduction {
     return encodeFrame(Introduction, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Introduction>): Introduction {
-    return Introduction.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Introduction {
+    return Introduction.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Introduction>): number {
+    let bytes = 16
+    if (obj.connected != null) bytes += 10
+    if (obj.observed != null) bytes += 16 + 3 * obj.observed.length
+    return bytes
   }
 }
 
@@ -6228,7 +7421,7 @@ export namespace DialBack {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<DialBack>['limits']): DialBack {
+  export function read (reader: FrameReader, end: number): DialBack {
     const obj: any = {
       peer: '',
       record: noBytes
@@ -6258,8 +7451,21 @@ export namespace DialBack {
     return encodeFrame(DialBack, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<DialBack>): DialBack {
-    return DialBack.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): DialBack {
+    return DialBack.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<DialBack>): number {
+    let bytes = 16
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.record != null) bytes += 16 + obj.record.byteLength
+    if (obj.observed != null) bytes += 16 + 3 * obj.observed.length
+    return bytes
+  }
+
+  export function replaceBytes (obj: DialBack, replace: (bytes: Uint8Array) => Uint8Array): DialBack {
+    if (obj.record != null) obj.record = replace(obj.record)
+    return obj
   }
 }
 
@@ -6279,7 +7485,7 @@ export namespace Ready {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Ready>['limits']): Ready {
+  export function read (reader: FrameReader, end: number): Ready {
     const obj: any = {
       group: false
     }
@@ -6304,8 +7510,15 @@ export namespace Ready {
     return encodeFrame(Ready, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Ready>): Ready {
-    return Ready.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Ready {
+    return Ready.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Ready>): number {
+    let bytes = 16
+    if (obj.group != null) bytes += 10
+    if (obj.withoutSplit != null) bytes += 10
+    return bytes
   }
 }
 
@@ -6330,7 +7543,7 @@ export namespace Readiness {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Readiness>['limits']): Readiness {
+  export function read (reader: FrameReader, end: number): Readiness {
     const obj: any = {
       ready: false,
       faultTolerance: 0,
@@ -6361,8 +7574,16 @@ export namespace Readiness {
     return encodeFrame(Readiness, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Readiness>): Readiness {
-    return Readiness.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Readiness {
+    return Readiness.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Readiness>): number {
+    let bytes = 16
+    if (obj.ready != null) bytes += 10
+    if (obj.faultTolerance != null) bytes += 10
+    if (obj.why != null) bytes += 16 + 3 * obj.why.length
+    return bytes
   }
 }
 
@@ -6377,7 +7598,7 @@ export namespace Leave {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Leave>['limits']): Leave {
+  export function read (reader: FrameReader, end: number): Leave {
     const obj: any = {
       force: false
     }
@@ -6398,8 +7619,14 @@ export namespace Leave {
     return encodeFrame(Leave, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Leave>): Leave {
-    return Leave.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Leave {
+    return Leave.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Leave>): number {
+    let bytes = 16
+    if (obj.force != null) bytes += 10
+    return bytes
   }
 }
 
@@ -6412,6 +7639,8 @@ export interface GroupHealth {
 }
 
 export namespace GroupHealth {
+  export const limits = { faults: 65536 }
+
   export function write (obj: Partial<GroupHealth>, w: FrameWriter): void {
     if (obj.faultTolerance != null) {
       w.varint(8, ((obj.faultTolerance << 1) ^ (obj.faultTolerance >> 31)) >>> 0)
@@ -6436,7 +7665,7 @@ export namespace GroupHealth {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupHealth>['limits']): GroupHealth {
+  export function read (reader: FrameReader, end: number): GroupHealth {
     const obj: any = {
       faults: []
     }
@@ -6448,10 +7677,11 @@ export namespace GroupHealth {
           break
         }
         case 75: {
-          if (limits?.faults != null && obj.faults.length === limits.faults) {
-            throw new RangeError('Decode error - repeated field "faults" had too many elements')
+          if (obj.faults.length === limits.faults) {
+            throw new RangeError(`GroupHealth.faults has too many elements, the limit is ${limits.faults}`)
           }
 
+          reader.count()
           obj.faults.push(reader.string())
           break
         }
@@ -6464,7 +7694,7 @@ export namespace GroupHealth {
           break
         }
         case 78: {
-          obj.uncounted = PeerIds.read(reader, reader.enter(), limits?.uncounted)
+          obj.uncounted = PeerIds.read(reader, reader.enter())
           break
         }
       }
@@ -6477,8 +7707,23 @@ export namespace GroupHealth {
     return encodeFrame(GroupHealth, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupHealth>): GroupHealth {
-    return GroupHealth.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): GroupHealth {
+    return GroupHealth.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<GroupHealth>): number {
+    let bytes = 16
+    if (obj.faultTolerance != null) bytes += 10
+    if (obj.faults != null) for (const value of obj.faults) bytes += 16 + 16 + 3 * value.length
+    if (obj.lacksOnlySpace != null) bytes += 10
+    if (obj.uptime != null) bytes += 16 + obj.uptime.byteLength
+    if (obj.uncounted != null) bytes += PeerIds.size(obj.uncounted)
+    return bytes
+  }
+
+  export function replaceBytes (obj: GroupHealth, replace: (bytes: Uint8Array) => Uint8Array): GroupHealth {
+    if (obj.uptime != null) obj.uptime = replace(obj.uptime)
+    return obj
   }
 }
 
@@ -6487,6 +7732,8 @@ export interface PeerIds {
 }
 
 export namespace PeerIds {
+  export const limits = { peers: 65536 }
+
   export function write (obj: Partial<PeerIds>, w: FrameWriter): void {
     if (obj.peers != null && obj.peers.length > 0) {
       for (const value of obj.peers) {
@@ -6495,7 +7742,7 @@ export namespace PeerIds {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PeerIds>['limits']): PeerIds {
+  export function read (reader: FrameReader, end: number): PeerIds {
     const obj: any = {
       peers: []
     }
@@ -6503,10 +7750,11 @@ export namespace PeerIds {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.peers != null && obj.peers.length === limits.peers) {
-            throw new RangeError('Decode error - repeated field "peers" had too many elements')
+          if (obj.peers.length === limits.peers) {
+            throw new RangeError(`PeerIds.peers has too many elements, the limit is ${limits.peers}`)
           }
 
+          reader.count()
           obj.peers.push(reader.string())
           break
         }
@@ -6520,8 +7768,14 @@ export namespace PeerIds {
     return encodeFrame(PeerIds, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<PeerIds>): PeerIds {
-    return PeerIds.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): PeerIds {
+    return PeerIds.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<PeerIds>): number {
+    let bytes = 16
+    if (obj.peers != null) for (const value of obj.peers) bytes += 16 + 16 + 3 * value.length
+    return bytes
   }
 }
 
@@ -6537,6 +7791,8 @@ export interface HealthReport {
 }
 
 export namespace HealthReport {
+  export const limits = { paths: 65536, relays: 65536 }
+
   export function write (obj: Partial<HealthReport>, w: FrameWriter): void {
     if ((obj.stalled != null && obj.stalled !== false)) {
       w.varint(8, obj.stalled ? 1 : 0)
@@ -6575,7 +7831,7 @@ export namespace HealthReport {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<HealthReport>['limits']): HealthReport {
+  export function read (reader: FrameReader, end: number): HealthReport {
     const obj: any = {
       stalled: false,
       paths: [],
@@ -6589,18 +7845,20 @@ export namespace HealthReport {
           break
         }
         case 2: {
-          if (limits?.paths != null && obj.paths.length === limits.paths) {
-            throw new RangeError('Decode error - repeated field "paths" had too many elements')
+          if (obj.paths.length === limits.paths) {
+            throw new RangeError(`HealthReport.paths has too many elements, the limit is ${limits.paths}`)
           }
 
-          obj.paths.push(IndirectPath.read(reader, reader.enter(), limits?.paths$))
+          reader.count()
+          obj.paths.push(IndirectPath.read(reader, reader.enter()))
           break
         }
         case 3: {
-          if (limits?.relays != null && obj.relays.length === limits.relays) {
-            throw new RangeError('Decode error - repeated field "relays" had too many elements')
+          if (obj.relays.length === limits.relays) {
+            throw new RangeError(`HealthReport.relays has too many elements, the limit is ${limits.relays}`)
           }
 
+          reader.count()
           obj.relays.push(reader.string())
           break
         }
@@ -6617,11 +7875,11 @@ export namespace HealthReport {
           break
         }
         case 7: {
-          obj.hung = OwnMembers.read(reader, reader.enter(), limits?.hung)
+          obj.hung = OwnMembers.read(reader, reader.enter())
           break
         }
         case 8: {
-          obj.restoring = OwnMembers.read(reader, reader.enter(), limits?.restoring)
+          obj.restoring = OwnMembers.read(reader, reader.enter())
           break
         }
       }
@@ -6634,8 +7892,21 @@ export namespace HealthReport {
     return encodeFrame(HealthReport, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<HealthReport>): HealthReport {
-    return HealthReport.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): HealthReport {
+    return HealthReport.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<HealthReport>): number {
+    let bytes = 16
+    if (obj.stalled != null) bytes += 10
+    if (obj.paths != null) for (const value of obj.paths) bytes += 16 + IndirectPath.size(value)
+    if (obj.relays != null) for (const value of obj.relays) bytes += 16 + 16 + 3 * value.length
+    if (obj.lacksThreads != null) bytes += 10
+    if (obj.draining != null) bytes += 10
+    if (obj.working != null) bytes += 10
+    if (obj.hung != null) bytes += OwnMembers.size(obj.hung)
+    if (obj.restoring != null) bytes += OwnMembers.size(obj.restoring)
+    return bytes
   }
 }
 
@@ -6644,6 +7915,8 @@ export interface OwnMembers {
 }
 
 export namespace OwnMembers {
+  export const limits = { incarnations: 65536 }
+
   export function write (obj: Partial<OwnMembers>, w: FrameWriter): void {
     if (obj.incarnations != null && obj.incarnations.length > 0) {
       for (const value of obj.incarnations) {
@@ -6652,7 +7925,7 @@ export namespace OwnMembers {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<OwnMembers>['limits']): OwnMembers {
+  export function read (reader: FrameReader, end: number): OwnMembers {
     const obj: any = {
       incarnations: []
     }
@@ -6660,10 +7933,11 @@ export namespace OwnMembers {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.incarnations != null && obj.incarnations.length === limits.incarnations) {
-            throw new RangeError('Decode error - repeated field "incarnations" had too many elements')
+          if (obj.incarnations.length === limits.incarnations) {
+            throw new RangeError(`OwnMembers.incarnations has too many elements, the limit is ${limits.incarnations}`)
           }
 
+          reader.count()
           obj.incarnations.push(reader.string())
           break
         }
@@ -6677,8 +7951,14 @@ export namespace OwnMembers {
     return encodeFrame(OwnMembers, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<OwnMembers>): OwnMembers {
-    return OwnMembers.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): OwnMembers {
+    return OwnMembers.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<OwnMembers>): number {
+    let bytes = 16
+    if (obj.incarnations != null) for (const value of obj.incarnations) bytes += 16 + 16 + 3 * value.length
+    return bytes
   }
 }
 
@@ -6698,7 +7978,7 @@ export namespace IndirectPath {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<IndirectPath>['limits']): IndirectPath {
+  export function read (reader: FrameReader, end: number): IndirectPath {
     const obj: any = {
       peer: ''
     }
@@ -6723,8 +8003,15 @@ export namespace IndirectPath {
     return encodeFrame(IndirectPath, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<IndirectPath>): IndirectPath {
-    return IndirectPath.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): IndirectPath {
+    return IndirectPath.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<IndirectPath>): number {
+    let bytes = 16
+    if (obj.peer != null) bytes += 16 + 3 * obj.peer.length
+    if (obj.relay != null) bytes += 16 + 3 * obj.relay.length
+    return bytes
   }
 }
 
@@ -6744,7 +8031,7 @@ export namespace KnownCommands {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<KnownCommands>['limits']): KnownCommands {
+  export function read (reader: FrameReader, end: number): KnownCommands {
     const obj: any = {
       incarnation: '',
       commandSet: 0
@@ -6770,8 +8057,15 @@ export namespace KnownCommands {
     return encodeFrame(KnownCommands, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<KnownCommands>): KnownCommands {
-    return KnownCommands.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): KnownCommands {
+    return KnownCommands.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<KnownCommands>): number {
+    let bytes = 16
+    if (obj.incarnation != null) bytes += 16 + 3 * obj.incarnation.length
+    if (obj.commandSet != null) bytes += 10
+    return bytes
   }
 }
 
@@ -6781,7 +8075,7 @@ export namespace ReadMachineVersion {
   export function write (obj: Partial<ReadMachineVersion>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadMachineVersion>['limits']): ReadMachineVersion {
+  export function read (reader: FrameReader, end: number): ReadMachineVersion {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -6796,8 +8090,13 @@ export namespace ReadMachineVersion {
     return encodeFrame(ReadMachineVersion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadMachineVersion>): ReadMachineVersion {
-    return ReadMachineVersion.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadMachineVersion {
+    return ReadMachineVersion.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadMachineVersion>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -6812,7 +8111,7 @@ export namespace MachineVersion {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MachineVersion>['limits']): MachineVersion {
+  export function read (reader: FrameReader, end: number): MachineVersion {
     const obj: any = {
       version: 0
     }
@@ -6833,8 +8132,14 @@ export namespace MachineVersion {
     return encodeFrame(MachineVersion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<MachineVersion>): MachineVersion {
-    return MachineVersion.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): MachineVersion {
+    return MachineVersion.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<MachineVersion>): number {
+    let bytes = 16
+    if (obj.version != null) bytes += 10
+    return bytes
   }
 }
 
@@ -6849,7 +8154,7 @@ export namespace Stopping {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Stopping>['limits']): Stopping {
+  export function read (reader: FrameReader, end: number): Stopping {
     const obj: any = {
       incarnation: ''
     }
@@ -6870,8 +8175,14 @@ export namespace Stopping {
     return encodeFrame(Stopping, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Stopping>): Stopping {
-    return Stopping.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Stopping {
+    return Stopping.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Stopping>): number {
+    let bytes = 16
+    if (obj.incarnation != null) bytes += 16 + 3 * obj.incarnation.length
+    return bytes
   }
 }
 
@@ -6891,7 +8202,7 @@ export namespace ReadDigest {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadDigest>['limits']): ReadDigest {
+  export function read (reader: FrameReader, end: number): ReadDigest {
     const obj: any = {
       index: 0
     }
@@ -6903,7 +8214,7 @@ export namespace ReadDigest {
           break
         }
         case 2: {
-          obj.fingerprint = MemberFingerprint.read(reader, reader.enter(), limits?.fingerprint)
+          obj.fingerprint = MemberFingerprint.read(reader, reader.enter())
           break
         }
       }
@@ -6916,8 +8227,15 @@ export namespace ReadDigest {
     return encodeFrame(ReadDigest, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadDigest>): ReadDigest {
-    return ReadDigest.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadDigest {
+    return ReadDigest.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadDigest>): number {
+    let bytes = 16
+    if (obj.index != null) bytes += 10
+    if (obj.fingerprint != null) bytes += MemberFingerprint.size(obj.fingerprint)
+    return bytes
   }
 }
 
@@ -6937,7 +8255,7 @@ export namespace MemberFingerprint {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MemberFingerprint>['limits']): MemberFingerprint {
+  export function read (reader: FrameReader, end: number): MemberFingerprint {
     const obj: any = {
       incarnation: '',
       value: 0
@@ -6963,8 +8281,15 @@ export namespace MemberFingerprint {
     return encodeFrame(MemberFingerprint, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<MemberFingerprint>): MemberFingerprint {
-    return MemberFingerprint.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): MemberFingerprint {
+    return MemberFingerprint.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<MemberFingerprint>): number {
+    let bytes = 16
+    if (obj.incarnation != null) bytes += 16 + 3 * obj.incarnation.length
+    if (obj.value != null) bytes += 10
+    return bytes
   }
 }
 
@@ -6989,7 +8314,7 @@ export namespace StateDigest {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<StateDigest>['limits']): StateDigest {
+  export function read (reader: FrameReader, end: number): StateDigest {
     const obj: any = {
       incarnation: '',
       digest: ''
@@ -7006,7 +8331,7 @@ export namespace StateDigest {
           break
         }
         case 3: {
-          obj.copy = CopiedDigest.read(reader, reader.enter(), limits?.copy)
+          obj.copy = CopiedDigest.read(reader, reader.enter())
           break
         }
       }
@@ -7019,8 +8344,16 @@ export namespace StateDigest {
     return encodeFrame(StateDigest, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<StateDigest>): StateDigest {
-    return StateDigest.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): StateDigest {
+    return StateDigest.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<StateDigest>): number {
+    let bytes = 16
+    if (obj.incarnation != null) bytes += 16 + 3 * obj.incarnation.length
+    if (obj.digest != null) bytes += 16 + 3 * obj.digest.length
+    if (obj.copy != null) bytes += CopiedDigest.size(obj.copy)
+    return bytes
   }
 }
 
@@ -7040,7 +8373,7 @@ export namespace CopiedDigest {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CopiedDigest>['limits']): CopiedDigest {
+  export function read (reader: FrameReader, end: number): CopiedDigest {
     const obj: any = {
       digest: '',
       replacesParty: false
@@ -7066,8 +8399,15 @@ export namespace CopiedDigest {
     return encodeFrame(CopiedDigest, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<CopiedDigest>): CopiedDigest {
-    return CopiedDigest.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): CopiedDigest {
+    return CopiedDigest.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<CopiedDigest>): number {
+    let bytes = 16
+    if (obj.digest != null) bytes += 16 + 3 * obj.digest.length
+    if (obj.replacesParty != null) bytes += 10
+    return bytes
   }
 }
 
@@ -7092,7 +8432,7 @@ export namespace MemberClocks {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<MemberClocks>['limits']): MemberClocks {
+  export function read (reader: FrameReader, end: number): MemberClocks {
     const obj: any = {
       wall: 0
     }
@@ -7104,11 +8444,11 @@ export namespace MemberClocks {
           break
         }
         case 2: {
-          obj.reading = ClockReading.read(reader, reader.enter(), limits?.reading)
+          obj.reading = ClockReading.read(reader, reader.enter())
           break
         }
         case 3: {
-          obj.estimate = ClockEstimate.read(reader, reader.enter(), limits?.estimate)
+          obj.estimate = ClockEstimate.read(reader, reader.enter())
           break
         }
       }
@@ -7121,8 +8461,16 @@ export namespace MemberClocks {
     return encodeFrame(MemberClocks, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<MemberClocks>): MemberClocks {
-    return MemberClocks.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): MemberClocks {
+    return MemberClocks.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<MemberClocks>): number {
+    let bytes = 16
+    if (obj.wall != null) bytes += 10
+    if (obj.reading != null) bytes += ClockReading.size(obj.reading)
+    if (obj.estimate != null) bytes += ClockEstimate.size(obj.estimate)
+    return bytes
   }
 }
 
@@ -7142,7 +8490,7 @@ export namespace ClockEstimate {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ClockEstimate>['limits']): ClockEstimate {
+  export function read (reader: FrameReader, end: number): ClockEstimate {
     const obj: any = {
       term: 0,
       now: 0
@@ -7168,8 +8516,15 @@ export namespace ClockEstimate {
     return encodeFrame(ClockEstimate, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ClockEstimate>): ClockEstimate {
-    return ClockEstimate.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ClockEstimate {
+    return ClockEstimate.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ClockEstimate>): number {
+    let bytes = 16
+    if (obj.term != null) bytes += 10
+    if (obj.now != null) bytes += 10
+    return bytes
   }
 }
 
@@ -7189,7 +8544,7 @@ export namespace ClockReading {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ClockReading>['limits']): ClockReading {
+  export function read (reader: FrameReader, end: number): ClockReading {
     const obj: any = {
       revision: 0,
       now: 0
@@ -7215,8 +8570,15 @@ export namespace ClockReading {
     return encodeFrame(ClockReading, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ClockReading>): ClockReading {
-    return ClockReading.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ClockReading {
+    return ClockReading.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ClockReading>): number {
+    let bytes = 16
+    if (obj.revision != null) bytes += 10
+    if (obj.now != null) bytes += 10
+    return bytes
   }
 }
 
@@ -7271,7 +8633,7 @@ export namespace BackupReport {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BackupReport>['limits']): BackupReport {
+  export function read (reader: FrameReader, end: number): BackupReport {
     const obj: any = {
       ageMs: 0,
       isAble: false,
@@ -7283,7 +8645,7 @@ export namespace BackupReport {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          obj.record = BackupRecord.read(reader, reader.enter(), limits?.record)
+          obj.record = BackupRecord.read(reader, reader.enter())
           break
         }
         case 2: {
@@ -7328,8 +8690,22 @@ export namespace BackupReport {
     return encodeFrame(BackupReport, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<BackupReport>): BackupReport {
-    return BackupReport.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): BackupReport {
+    return BackupReport.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<BackupReport>): number {
+    let bytes = 16
+    if (obj.record != null) bytes += BackupRecord.size(obj.record)
+    if (obj.ageMs != null) bytes += 10
+    if (obj.failure != null) bytes += 16 + 3 * obj.failure.length
+    if (obj.isAble != null) bytes += 10
+    if (obj.isBusy != null) bytes += 10
+    if (obj.isDue != null) bytes += 10
+    if (obj.request != null) bytes += 10
+    if (obj.rivalry != null) bytes += 16 + 3 * obj.rivalry.length
+    if (obj.placeFault != null) bytes += 16 + 3 * obj.placeFault.length
+    return bytes
   }
 }
 
@@ -7394,7 +8770,7 @@ export namespace BackupRecord {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BackupRecord>['limits']): BackupRecord {
+  export function read (reader: FrameReader, end: number): BackupRecord {
     const obj: any = {
       index: 0,
       serial: 0,
@@ -7464,8 +8840,24 @@ export namespace BackupRecord {
     return encodeFrame(BackupRecord, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<BackupRecord>): BackupRecord {
-    return BackupRecord.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): BackupRecord {
+    return BackupRecord.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<BackupRecord>): number {
+    let bytes = 16
+    if (obj.index != null) bytes += 10
+    if (obj.serial != null) bytes += 10
+    if (obj.revision != null) bytes += 10
+    if (obj.settings != null) bytes += 16 + 3 * obj.settings.length
+    if (obj.maker != null) bytes += 16 + 3 * obj.maker.length
+    if (obj.basis != null) bytes += 16 + 3 * obj.basis.length
+    if (obj.path != null) bytes += 16 + 3 * obj.path.length
+    if (obj.bytes != null) bytes += 10
+    if (obj.everyMs != null) bytes += 10
+    if (obj.request != null) bytes += 10
+    if (obj.isWithdrawn != null) bytes += 10
+    return bytes
   }
 }
 
@@ -7475,7 +8867,7 @@ export namespace Verify {
   export function write (obj: Partial<Verify>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Verify>['limits']): Verify {
+  export function read (reader: FrameReader, end: number): Verify {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -7490,8 +8882,13 @@ export namespace Verify {
     return encodeFrame(Verify, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Verify>): Verify {
-    return Verify.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Verify {
+    return Verify.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Verify>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -7506,7 +8903,7 @@ export namespace Verified {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Verified>['limits']): Verified {
+  export function read (reader: FrameReader, end: number): Verified {
     const obj: any = {
       json: ''
     }
@@ -7527,8 +8924,14 @@ export namespace Verified {
     return encodeFrame(Verified, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Verified>): Verified {
-    return Verified.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Verified {
+    return Verified.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Verified>): number {
+    let bytes = 16
+    if (obj.json != null) bytes += 16 + 3 * obj.json.length
+    return bytes
   }
 }
 
@@ -7538,7 +8941,7 @@ export namespace Destroy {
   export function write (obj: Partial<Destroy>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Destroy>['limits']): Destroy {
+  export function read (reader: FrameReader, end: number): Destroy {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -7553,8 +8956,13 @@ export namespace Destroy {
     return encodeFrame(Destroy, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Destroy>): Destroy {
-    return Destroy.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Destroy {
+    return Destroy.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Destroy>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -7569,7 +8977,7 @@ export namespace Deleted {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Deleted>['limits']): Deleted {
+  export function read (reader: FrameReader, end: number): Deleted {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -7588,8 +8996,14 @@ export namespace Deleted {
     return encodeFrame(Deleted, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Deleted>): Deleted {
-    return Deleted.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Deleted {
+    return Deleted.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Deleted>): number {
+    let bytes = 16
+    if (obj.restMs != null) bytes += 10
+    return bytes
   }
 }
 
@@ -7599,7 +9013,7 @@ export namespace ReadDeletion {
   export function write (obj: Partial<ReadDeletion>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadDeletion>['limits']): ReadDeletion {
+  export function read (reader: FrameReader, end: number): ReadDeletion {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -7614,8 +9028,13 @@ export namespace ReadDeletion {
     return encodeFrame(ReadDeletion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadDeletion>): ReadDeletion {
-    return ReadDeletion.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadDeletion {
+    return ReadDeletion.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadDeletion>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -7624,6 +9043,8 @@ export interface ReadKnownGroup {
 }
 
 export namespace ReadKnownGroup {
+  export const limits = { places: 1024 }
+
   export function write (obj: Partial<ReadKnownGroup>, w: FrameWriter): void {
     if (obj.places != null && obj.places.length > 0) {
       for (const value of obj.places) {
@@ -7632,7 +9053,7 @@ export namespace ReadKnownGroup {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadKnownGroup>['limits']): ReadKnownGroup {
+  export function read (reader: FrameReader, end: number): ReadKnownGroup {
     const obj: any = {
       places: []
     }
@@ -7640,10 +9061,11 @@ export namespace ReadKnownGroup {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.places != null && obj.places.length === limits.places) {
-            throw new RangeError('Decode error - repeated field "places" had too many elements')
+          if (obj.places.length === limits.places) {
+            throw new RangeError(`ReadKnownGroup.places has too many elements, the limit is ${limits.places}`)
           }
 
+          reader.count()
           obj.places.push(reader.bytes())
           break
         }
@@ -7657,8 +9079,19 @@ export namespace ReadKnownGroup {
     return encodeFrame(ReadKnownGroup, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadKnownGroup>): ReadKnownGroup {
-    return ReadKnownGroup.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadKnownGroup {
+    return ReadKnownGroup.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadKnownGroup>): number {
+    let bytes = 16
+    if (obj.places != null) for (const value of obj.places) bytes += 16 + 16 + value.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: ReadKnownGroup, replace: (bytes: Uint8Array) => Uint8Array): ReadKnownGroup {
+    if (obj.places != null) obj.places = obj.places.map(value => replace(value))
+    return obj
   }
 }
 
@@ -7673,7 +9106,7 @@ export namespace KnownGroup {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<KnownGroup>['limits']): KnownGroup {
+  export function read (reader: FrameReader, end: number): KnownGroup {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -7692,8 +9125,19 @@ export namespace KnownGroup {
     return encodeFrame(KnownGroup, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<KnownGroup>): KnownGroup {
-    return KnownGroup.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): KnownGroup {
+    return KnownGroup.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<KnownGroup>): number {
+    let bytes = 16
+    if (obj.report != null) bytes += 16 + obj.report.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: KnownGroup, replace: (bytes: Uint8Array) => Uint8Array): KnownGroup {
+    if (obj.report != null) obj.report = replace(obj.report)
+    return obj
   }
 }
 
@@ -7703,7 +9147,7 @@ export namespace ReadGroupFacts {
   export function write (obj: Partial<ReadGroupFacts>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadGroupFacts>['limits']): ReadGroupFacts {
+  export function read (reader: FrameReader, end: number): ReadGroupFacts {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -7718,8 +9162,13 @@ export namespace ReadGroupFacts {
     return encodeFrame(ReadGroupFacts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadGroupFacts>): ReadGroupFacts {
-    return ReadGroupFacts.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadGroupFacts {
+    return ReadGroupFacts.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadGroupFacts>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -7746,6 +9195,8 @@ export interface GroupFacts {
 }
 
 export namespace GroupFacts {
+  export const limits = { voters: 65536, accepts: 65536, declines: 65536, absorbed: 65536, replaced: 65536, majorities: 65536, ancestors: 65536, lastEntries: 65536 }
+
   export function write (obj: Partial<GroupFacts>, w: FrameWriter): void {
     if ((obj.clusterId != null && obj.clusterId.byteLength > 0)) {
       w.bytes(10, obj.clusterId)
@@ -7840,7 +9291,7 @@ export namespace GroupFacts {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupFacts>['limits']): GroupFacts {
+  export function read (reader: FrameReader, end: number): GroupFacts {
     const obj: any = {
       clusterId: noBytes,
       configurationIndex: 0,
@@ -7873,10 +9324,11 @@ export namespace GroupFacts {
           break
         }
         case 4: {
-          if (limits?.voters != null && obj.voters.length === limits.voters) {
-            throw new RangeError('Decode error - repeated field "voters" had too many elements')
+          if (obj.voters.length === limits.voters) {
+            throw new RangeError(`GroupFacts.voters has too many elements, the limit is ${limits.voters}`)
           }
 
+          reader.count()
           obj.voters.push(reader.string())
           break
         }
@@ -7889,26 +9341,29 @@ export namespace GroupFacts {
           break
         }
         case 7: {
-          if (limits?.accepts != null && obj.accepts.length === limits.accepts) {
-            throw new RangeError('Decode error - repeated field "accepts" had too many elements')
+          if (obj.accepts.length === limits.accepts) {
+            throw new RangeError(`GroupFacts.accepts has too many elements, the limit is ${limits.accepts}`)
           }
 
+          reader.count()
           obj.accepts.push(reader.string())
           break
         }
         case 8: {
-          if (limits?.declines != null && obj.declines.length === limits.declines) {
-            throw new RangeError('Decode error - repeated field "declines" had too many elements')
+          if (obj.declines.length === limits.declines) {
+            throw new RangeError(`GroupFacts.declines has too many elements, the limit is ${limits.declines}`)
           }
 
+          reader.count()
           obj.declines.push(reader.string())
           break
         }
         case 9: {
-          if (limits?.absorbed != null && obj.absorbed.length === limits.absorbed) {
-            throw new RangeError('Decode error - repeated field "absorbed" had too many elements')
+          if (obj.absorbed.length === limits.absorbed) {
+            throw new RangeError(`GroupFacts.absorbed has too many elements, the limit is ${limits.absorbed}`)
           }
 
+          reader.count()
           obj.absorbed.push(reader.string())
           break
         }
@@ -7921,10 +9376,11 @@ export namespace GroupFacts {
           break
         }
         case 12: {
-          if (limits?.replaced != null && obj.replaced.length === limits.replaced) {
-            throw new RangeError('Decode error - repeated field "replaced" had too many elements')
+          if (obj.replaced.length === limits.replaced) {
+            throw new RangeError(`GroupFacts.replaced has too many elements, the limit is ${limits.replaced}`)
           }
 
+          reader.count()
           obj.replaced.push(reader.string())
           break
         }
@@ -7933,7 +9389,7 @@ export namespace GroupFacts {
           break
         }
         case 14: {
-          obj.recovery = Recovery.read(reader, reader.enter(), limits?.recovery)
+          obj.recovery = Recovery.read(reader, reader.enter())
           break
         }
         case 15: {
@@ -7941,31 +9397,34 @@ export namespace GroupFacts {
           break
         }
         case 16: {
-          if (limits?.majorities != null && obj.majorities.length === limits.majorities) {
-            throw new RangeError('Decode error - repeated field "majorities" had too many elements')
+          if (obj.majorities.length === limits.majorities) {
+            throw new RangeError(`GroupFacts.majorities has too many elements, the limit is ${limits.majorities}`)
           }
 
+          reader.count()
           obj.majorities.push(reader.string())
           break
         }
         case 17: {
-          if (limits?.ancestors != null && obj.ancestors.length === limits.ancestors) {
-            throw new RangeError('Decode error - repeated field "ancestors" had too many elements')
+          if (obj.ancestors.length === limits.ancestors) {
+            throw new RangeError(`GroupFacts.ancestors has too many elements, the limit is ${limits.ancestors}`)
           }
 
+          reader.count()
           obj.ancestors.push(reader.string())
           break
         }
         case 18: {
-          if (limits?.lastEntries != null && obj.lastEntries.length === limits.lastEntries) {
-            throw new RangeError('Decode error - repeated field "lastEntries" had too many elements')
+          if (obj.lastEntries.length === limits.lastEntries) {
+            throw new RangeError(`GroupFacts.lastEntries has too many elements, the limit is ${limits.lastEntries}`)
           }
 
-          obj.lastEntries.push(LastEntry.read(reader, reader.enter(), limits?.lastEntries$))
+          reader.count()
+          obj.lastEntries.push(LastEntry.read(reader, reader.enter()))
           break
         }
         case 19: {
-          obj.precedence = Precedence.read(reader, reader.enter(), limits?.precedence)
+          obj.precedence = Precedence.read(reader, reader.enter())
           break
         }
       }
@@ -7978,8 +9437,46 @@ export namespace GroupFacts {
     return encodeFrame(GroupFacts, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupFacts>): GroupFacts {
-    return GroupFacts.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): GroupFacts {
+    return GroupFacts.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<GroupFacts>): number {
+    let bytes = 16
+    for (const key in obj) {
+      switch (key) {
+        case 'clusterId': if (obj.clusterId != null) bytes += 16 + obj.clusterId.byteLength; break
+        case 'configurationIndex': if (obj.configurationIndex != null) bytes += 10; break
+        case 'settled': if (obj.settled != null) bytes += 10; break
+        case 'voters': if (obj.voters != null) for (const value of obj.voters) bytes += 16 + 16 + 3 * value.length; break
+        case 'provisional': if (obj.provisional != null) bytes += 10; break
+        case 'willingness': if (obj.willingness != null) bytes += 10; break
+        case 'accepts': if (obj.accepts != null) for (const value of obj.accepts) bytes += 16 + 16 + 3 * value.length; break
+        case 'declines': if (obj.declines != null) for (const value of obj.declines) bytes += 16 + 16 + 3 * value.length; break
+        case 'absorbed': if (obj.absorbed != null) for (const value of obj.absorbed) bytes += 16 + 16 + 3 * value.length; break
+        case 'retired': if (obj.retired != null) bytes += 16 + 3 * obj.retired.length; break
+        case 'rules': if (obj.rules != null) bytes += 16 + 3 * obj.rules.length; break
+        case 'replaced': if (obj.replaced != null) for (const value of obj.replaced) bytes += 16 + 16 + 3 * value.length; break
+        case 'uptime': if (obj.uptime != null) bytes += 16 + obj.uptime.byteLength; break
+        case 'recovery': if (obj.recovery != null) bytes += Recovery.size(obj.recovery); break
+        case 'hasLeader': if (obj.hasLeader != null) bytes += 10; break
+        case 'majorities': if (obj.majorities != null) for (const value of obj.majorities) bytes += 16 + 16 + 3 * value.length; break
+        case 'ancestors': if (obj.ancestors != null) for (const value of obj.ancestors) bytes += 16 + 16 + 3 * value.length; break
+        case 'lastEntries': if (obj.lastEntries != null) for (const value of obj.lastEntries) bytes += 16 + LastEntry.size(value); break
+        case 'precedence': if (obj.precedence != null) bytes += Precedence.size(obj.precedence); break
+      }
+    }
+    return bytes
+  }
+
+  export function replaceBytes (obj: GroupFacts, replace: (bytes: Uint8Array) => Uint8Array): GroupFacts {
+    for (const key in obj) {
+      switch (key) {
+        case 'clusterId': if (obj.clusterId != null) obj.clusterId = replace(obj.clusterId); break
+        case 'uptime': if (obj.uptime != null) obj.uptime = replace(obj.uptime); break
+      }
+    }
+    return obj
   }
 }
 
@@ -7993,6 +9490,8 @@ export interface Precedence {
 }
 
 export namespace Precedence {
+  export const limits = { conflicts: 65536, outlived: 65536 }
+
   export function write (obj: Partial<Precedence>, w: FrameWriter): void {
     if ((obj.founded != null && obj.founded !== 0)) {
       w.varint(8, obj.founded)
@@ -8023,7 +9522,7 @@ export namespace Precedence {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Precedence>['limits']): Precedence {
+  export function read (reader: FrameReader, end: number): Precedence {
     const obj: any = {
       founded: 0,
       waitsToMerge: false,
@@ -8050,18 +9549,20 @@ export namespace Precedence {
           break
         }
         case 5: {
-          if (limits?.conflicts != null && obj.conflicts.length === limits.conflicts) {
-            throw new RangeError('Decode error - repeated field "conflicts" had too many elements')
+          if (obj.conflicts.length === limits.conflicts) {
+            throw new RangeError(`Precedence.conflicts has too many elements, the limit is ${limits.conflicts}`)
           }
 
+          reader.count()
           obj.conflicts.push(reader.string())
           break
         }
         case 6: {
-          if (limits?.outlived != null && obj.outlived.length === limits.outlived) {
-            throw new RangeError('Decode error - repeated field "outlived" had too many elements')
+          if (obj.outlived.length === limits.outlived) {
+            throw new RangeError(`Precedence.outlived has too many elements, the limit is ${limits.outlived}`)
           }
 
+          reader.count()
           obj.outlived.push(reader.string())
           break
         }
@@ -8075,8 +9576,19 @@ export namespace Precedence {
     return encodeFrame(Precedence, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Precedence>): Precedence {
-    return Precedence.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Precedence {
+    return Precedence.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Precedence>): number {
+    let bytes = 16
+    if (obj.founded != null) bytes += 10
+    if (obj.restoredAt != null) bytes += 10
+    if (obj.waitsFor != null) bytes += 16 + 3 * obj.waitsFor.length
+    if (obj.waitsToMerge != null) bytes += 10
+    if (obj.conflicts != null) for (const value of obj.conflicts) bytes += 16 + 16 + 3 * value.length
+    if (obj.outlived != null) for (const value of obj.outlived) bytes += 16 + 16 + 3 * value.length
+    return bytes
   }
 }
 
@@ -8096,7 +9608,7 @@ export namespace LastEntry {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LastEntry>['limits']): LastEntry {
+  export function read (reader: FrameReader, end: number): LastEntry {
     const obj: any = {
       clusterId: '',
       time: 0
@@ -8122,8 +9634,15 @@ export namespace LastEntry {
     return encodeFrame(LastEntry, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LastEntry>): LastEntry {
-    return LastEntry.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LastEntry {
+    return LastEntry.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<LastEntry>): number {
+    let bytes = 16
+    if (obj.clusterId != null) bytes += 16 + 3 * obj.clusterId.length
+    if (obj.time != null) bytes += 10
+    return bytes
   }
 }
 
@@ -8148,7 +9667,7 @@ export namespace Recovery {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Recovery>['limits']): Recovery {
+  export function read (reader: FrameReader, end: number): Recovery {
     const obj: any = {
       from: '',
       founder: '',
@@ -8179,8 +9698,16 @@ export namespace Recovery {
     return encodeFrame(Recovery, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Recovery>): Recovery {
-    return Recovery.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Recovery {
+    return Recovery.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Recovery>): number {
+    let bytes = 16
+    if (obj.from != null) bytes += 16 + 3 * obj.from.length
+    if (obj.founder != null) bytes += 16 + 3 * obj.founder.length
+    if (obj.index != null) bytes += 10
+    return bytes
   }
 }
 
@@ -8200,7 +9727,7 @@ export namespace ReadSnapshot {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<ReadSnapshot>['limits']): ReadSnapshot {
+  export function read (reader: FrameReader, end: number): ReadSnapshot {
     const obj: any = {
       chunk: 0
     }
@@ -8225,8 +9752,15 @@ export namespace ReadSnapshot {
     return encodeFrame(ReadSnapshot, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<ReadSnapshot>): ReadSnapshot {
-    return ReadSnapshot.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): ReadSnapshot {
+    return ReadSnapshot.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<ReadSnapshot>): number {
+    let bytes = 16
+    if (obj.id != null) bytes += 16 + 3 * obj.id.length
+    if (obj.chunk != null) bytes += 10
+    return bytes
   }
 }
 
@@ -8266,7 +9800,7 @@ export namespace BackupPiece {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<BackupPiece>['limits']): BackupPiece {
+  export function read (reader: FrameReader, end: number): BackupPiece {
     const obj: any = {
       pool: '',
       name: '',
@@ -8312,8 +9846,24 @@ export namespace BackupPiece {
     return encodeFrame(BackupPiece, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<BackupPiece>): BackupPiece {
-    return BackupPiece.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): BackupPiece {
+    return BackupPiece.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<BackupPiece>): number {
+    let bytes = 16
+    if (obj.pool != null) bytes += 16 + 3 * obj.pool.length
+    if (obj.name != null) bytes += 16 + 3 * obj.name.length
+    if (obj.ticket != null) bytes += 16 + 3 * obj.ticket.length
+    if (obj.position != null) bytes += 10
+    if (obj.data != null) bytes += 16 + obj.data.byteLength
+    if (obj.last != null) bytes += 10
+    return bytes
+  }
+
+  export function replaceBytes (obj: BackupPiece, replace: (bytes: Uint8Array) => Uint8Array): BackupPiece {
+    if (obj.data != null) obj.data = replace(obj.data)
+    return obj
   }
 }
 
@@ -8333,7 +9883,7 @@ export namespace SnapshotPart {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SnapshotPart>['limits']): SnapshotPart {
+  export function read (reader: FrameReader, end: number): SnapshotPart {
     const obj: any = {
       manifest: '',
       data: noBytes
@@ -8359,8 +9909,20 @@ export namespace SnapshotPart {
     return encodeFrame(SnapshotPart, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<SnapshotPart>): SnapshotPart {
-    return SnapshotPart.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): SnapshotPart {
+    return SnapshotPart.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<SnapshotPart>): number {
+    let bytes = 16
+    if (obj.manifest != null) bytes += 16 + 3 * obj.manifest.length
+    if (obj.data != null) bytes += 16 + obj.data.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: SnapshotPart, replace: (bytes: Uint8Array) => Uint8Array): SnapshotPart {
+    if (obj.data != null) obj.data = replace(obj.data)
+    return obj
   }
 }
 
@@ -8371,6 +9933,8 @@ export interface LeaderLoad {
 }
 
 export namespace LeaderLoad {
+  export const limits = { groups: 1024, chosen: 1024 }
+
   export function write (obj: Partial<LeaderLoad>, w: FrameWriter): void {
     if ((obj.leads != null && obj.leads !== 0)) {
       w.varint(8, obj.leads >>> 0)
@@ -8389,7 +9953,7 @@ export namespace LeaderLoad {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LeaderLoad>['limits']): LeaderLoad {
+  export function read (reader: FrameReader, end: number): LeaderLoad {
     const obj: any = {
       leads: 0,
       groups: [],
@@ -8403,18 +9967,20 @@ export namespace LeaderLoad {
           break
         }
         case 2: {
-          if (limits?.groups != null && obj.groups.length === limits.groups) {
-            throw new RangeError('Decode error - repeated field "groups" had too many elements')
+          if (obj.groups.length === limits.groups) {
+            throw new RangeError(`LeaderLoad.groups has too many elements, the limit is ${limits.groups}`)
           }
 
+          reader.count()
           obj.groups.push(reader.bytes())
           break
         }
         case 3: {
-          if (limits?.chosen != null && obj.chosen.length === limits.chosen) {
-            throw new RangeError('Decode error - repeated field "chosen" had too many elements')
+          if (obj.chosen.length === limits.chosen) {
+            throw new RangeError(`LeaderLoad.chosen has too many elements, the limit is ${limits.chosen}`)
           }
 
+          reader.count()
           obj.chosen.push(reader.bytes())
           break
         }
@@ -8428,8 +9994,22 @@ export namespace LeaderLoad {
     return encodeFrame(LeaderLoad, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LeaderLoad>): LeaderLoad {
-    return LeaderLoad.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LeaderLoad {
+    return LeaderLoad.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<LeaderLoad>): number {
+    let bytes = 16
+    if (obj.leads != null) bytes += 10
+    if (obj.groups != null) for (const value of obj.groups) bytes += 16 + 16 + value.byteLength
+    if (obj.chosen != null) for (const value of obj.chosen) bytes += 16 + 16 + value.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: LeaderLoad, replace: (bytes: Uint8Array) => Uint8Array): LeaderLoad {
+    if (obj.groups != null) obj.groups = obj.groups.map(value => replace(value))
+    if (obj.chosen != null) obj.chosen = obj.chosen.map(value => replace(value))
+    return obj
   }
 }
 
@@ -8449,7 +10029,7 @@ export namespace DiskReport {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<DiskReport>['limits']): DiskReport {
+  export function read (reader: FrameReader, end: number): DiskReport {
     const obj: any = {
       freeBytes: 0,
       reserveBytes: 0
@@ -8475,8 +10055,15 @@ export namespace DiskReport {
     return encodeFrame(DiskReport, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<DiskReport>): DiskReport {
-    return DiskReport.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): DiskReport {
+    return DiskReport.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<DiskReport>): number {
+    let bytes = 16
+    if (obj.freeBytes != null) bytes += 10
+    if (obj.reserveBytes != null) bytes += 10
+    return bytes
   }
 }
 
@@ -8506,7 +10093,7 @@ export namespace PoolQuestion {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<PoolQuestion>['limits']): PoolQuestion {
+  export function read (reader: FrameReader, end: number): PoolQuestion {
     const obj: any = {
       pool: ''
     }
@@ -8539,8 +10126,17 @@ export namespace PoolQuestion {
     return encodeFrame(PoolQuestion, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<PoolQuestion>): PoolQuestion {
-    return PoolQuestion.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): PoolQuestion {
+    return PoolQuestion.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<PoolQuestion>): number {
+    let bytes = 16
+    if (obj.pool != null) bytes += 16 + 3 * obj.pool.length
+    if (obj.probe != null) bytes += 10
+    if (obj.drain != null) bytes += 16 + 3 * obj.drain.length
+    if (obj.leave != null) bytes += 16 + 3 * obj.leave.length
+    return bytes
   }
 }
 
@@ -8550,7 +10146,7 @@ export namespace SafeToStop {
   export function write (obj: Partial<SafeToStop>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SafeToStop>['limits']): SafeToStop {
+  export function read (reader: FrameReader, end: number): SafeToStop {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -8565,8 +10161,13 @@ export namespace SafeToStop {
     return encodeFrame(SafeToStop, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<SafeToStop>): SafeToStop {
-    return SafeToStop.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): SafeToStop {
+    return SafeToStop.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<SafeToStop>): number {
+    let bytes = 16
+    return bytes
   }
 }
 
@@ -8579,6 +10180,8 @@ export interface Outstanding {
 }
 
 export namespace Outstanding {
+  export const limits = { missing: 65536, alarms: 65536 }
+
   export function write (obj: Partial<Outstanding>, w: FrameWriter): void {
     if (obj.missing != null && obj.missing.length > 0) {
       for (const value of obj.missing) {
@@ -8605,7 +10208,7 @@ export namespace Outstanding {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Outstanding>['limits']): Outstanding {
+  export function read (reader: FrameReader, end: number): Outstanding {
     const obj: any = {
       missing: [],
       copies: 0,
@@ -8617,10 +10220,11 @@ export namespace Outstanding {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.missing != null && obj.missing.length === limits.missing) {
-            throw new RangeError('Decode error - repeated field "missing" had too many elements')
+          if (obj.missing.length === limits.missing) {
+            throw new RangeError(`Outstanding.missing has too many elements, the limit is ${limits.missing}`)
           }
 
+          reader.count()
           obj.missing.push(reader.string())
           break
         }
@@ -8629,10 +10233,11 @@ export namespace Outstanding {
           break
         }
         case 3: {
-          if (limits?.alarms != null && obj.alarms.length === limits.alarms) {
-            throw new RangeError('Decode error - repeated field "alarms" had too many elements')
+          if (obj.alarms.length === limits.alarms) {
+            throw new RangeError(`Outstanding.alarms has too many elements, the limit is ${limits.alarms}`)
           }
 
+          reader.count()
           obj.alarms.push(reader.string())
           break
         }
@@ -8654,8 +10259,18 @@ export namespace Outstanding {
     return encodeFrame(Outstanding, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Outstanding>): Outstanding {
-    return Outstanding.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Outstanding {
+    return Outstanding.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Outstanding>): number {
+    let bytes = 16
+    if (obj.missing != null) for (const value of obj.missing) bytes += 16 + 16 + 3 * value.length
+    if (obj.copies != null) bytes += 10
+    if (obj.alarms != null) for (const value of obj.alarms) bytes += 16 + 16 + 3 * value.length
+    if (obj.isMember != null) bytes += 10
+    if (obj.isKnown != null) bytes += 10
+    return bytes
   }
 }
 
@@ -8670,7 +10285,7 @@ export namespace Compact {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Compact>['limits']): Compact {
+  export function read (reader: FrameReader, end: number): Compact {
     const obj: any = {
       start: false
     }
@@ -8691,8 +10306,14 @@ export namespace Compact {
     return encodeFrame(Compact, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Compact>): Compact {
-    return Compact.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Compact {
+    return Compact.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Compact>): number {
+    let bytes = 16
+    if (obj.start != null) bytes += 10
+    return bytes
   }
 }
 
@@ -8742,7 +10363,7 @@ export namespace CompactionState {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<CompactionState>['limits']): CompactionState {
+  export function read (reader: FrameReader, end: number): CompactionState {
     const obj: any = {
       running: false,
       phase: '',
@@ -8783,7 +10404,7 @@ export namespace CompactionState {
           break
         }
         case 8: {
-          obj.held = HeldSpace.read(reader, reader.enter(), limits?.held)
+          obj.held = HeldSpace.read(reader, reader.enter())
           break
         }
       }
@@ -8796,8 +10417,21 @@ export namespace CompactionState {
     return encodeFrame(CompactionState, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<CompactionState>): CompactionState {
-    return CompactionState.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): CompactionState {
+    return CompactionState.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<CompactionState>): number {
+    let bytes = 16
+    if (obj.running != null) bytes += 10
+    if (obj.phase != null) bytes += 16 + 3 * obj.phase.length
+    if (obj.done != null) bytes += 10
+    if (obj.total != null) bytes += 10
+    if (obj.bytesBefore != null) bytes += 10
+    if (obj.bytesAfter != null) bytes += 10
+    if (obj.error != null) bytes += 16 + 3 * obj.error.length
+    if (obj.held != null) bytes += HeldSpace.size(obj.held)
+    return bytes
   }
 }
 
@@ -8807,6 +10441,8 @@ export interface HeldSpace {
 }
 
 export namespace HeldSpace {
+  export const limits = { namespaces: 65536 }
+
   export function write (obj: Partial<HeldSpace>, w: FrameWriter): void {
     if ((obj.bytes != null && obj.bytes !== 0)) {
       w.varint(8, obj.bytes)
@@ -8819,7 +10455,7 @@ export namespace HeldSpace {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<HeldSpace>['limits']): HeldSpace {
+  export function read (reader: FrameReader, end: number): HeldSpace {
     const obj: any = {
       bytes: 0,
       namespaces: []
@@ -8832,10 +10468,11 @@ export namespace HeldSpace {
           break
         }
         case 2: {
-          if (limits?.namespaces != null && obj.namespaces.length === limits.namespaces) {
-            throw new RangeError('Decode error - repeated field "namespaces" had too many elements')
+          if (obj.namespaces.length === limits.namespaces) {
+            throw new RangeError(`HeldSpace.namespaces has too many elements, the limit is ${limits.namespaces}`)
           }
 
+          reader.count()
           obj.namespaces.push(reader.string())
           break
         }
@@ -8849,8 +10486,15 @@ export namespace HeldSpace {
     return encodeFrame(HeldSpace, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<HeldSpace>): HeldSpace {
-    return HeldSpace.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): HeldSpace {
+    return HeldSpace.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<HeldSpace>): number {
+    let bytes = 16
+    if (obj.bytes != null) bytes += 10
+    if (obj.namespaces != null) for (const value of obj.namespaces) bytes += 16 + 16 + 3 * value.length
+    return bytes
   }
 }
 
@@ -8865,7 +10509,7 @@ export namespace Formation {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Formation>['limits']): Formation {
+  export function read (reader: FrameReader, end: number): Formation {
     const obj: any = {
       message: noBytes
     }
@@ -8886,8 +10530,19 @@ export namespace Formation {
     return encodeFrame(Formation, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Formation>): Formation {
-    return Formation.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Formation {
+    return Formation.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Formation>): number {
+    let bytes = 16
+    if (obj.message != null) bytes += 16 + obj.message.byteLength
+    return bytes
+  }
+
+  export function replaceBytes (obj: Formation, replace: (bytes: Uint8Array) => Uint8Array): Formation {
+    if (obj.message != null) obj.message = replace(obj.message)
+    return obj
   }
 }
 
@@ -8902,7 +10557,7 @@ export namespace Removed {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Removed>['limits']): Removed {
+  export function read (reader: FrameReader, end: number): Removed {
     const obj: any = {
       configurationIndex: 0
     }
@@ -8923,7 +10578,13 @@ export namespace Removed {
     return encodeFrame(Removed, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Removed>): Removed {
-    return Removed.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Removed {
+    return Removed.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<Removed>): number {
+    let bytes = 16
+    if (obj.configurationIndex != null) bytes += 10
+    return bytes
   }
 }

@@ -4,7 +4,6 @@
 import { FrameReader, mapEnum } from '../../stream/reader.js'
 import { encodeFrame } from '../../stream/writer.js'
 import type { FrameWriter } from '../../stream/writer.js'
-import type { DecodeOptions } from 'protons-runtime'
 
 const noBytes = new Uint8Array(0)
 
@@ -22,6 +21,8 @@ export interface LinkFrame {
 }
 
 export namespace LinkFrame {
+  export const limits = { batches: 16384 }
+
   export function write (obj: Partial<LinkFrame>, w: FrameWriter): void {
     if (obj.hello != null) {
       w.message(10, LinkHello, obj.hello)
@@ -66,7 +67,7 @@ export namespace LinkFrame {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LinkFrame>['limits']): LinkFrame {
+  export function read (reader: FrameReader, end: number): LinkFrame {
     const obj: any = {
       batches: []
     }
@@ -74,47 +75,48 @@ export namespace LinkFrame {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          obj.hello = LinkHello.read(reader, reader.enter(), limits?.hello)
+          obj.hello = LinkHello.read(reader, reader.enter())
           break
         }
         case 2: {
-          if (limits?.batches != null && obj.batches.length === limits.batches) {
-            throw new RangeError('Decode error - repeated field "batches" had too many elements')
+          if (obj.batches.length === limits.batches) {
+            throw new RangeError(`LinkFrame.batches has too many elements, the limit is ${limits.batches}`)
           }
 
-          obj.batches.push(GroupBatch.read(reader, reader.enter(), limits?.batches$))
+          reader.count()
+          obj.batches.push(GroupBatch.read(reader, reader.enter()))
           break
         }
         case 3: {
-          obj.refusal = LinkRefusal.read(reader, reader.enter(), limits?.refusal)
+          obj.refusal = LinkRefusal.read(reader, reader.enter())
           break
         }
         case 4: {
-          obj.ping = Ping.read(reader, reader.enter(), limits?.ping)
+          obj.ping = Ping.read(reader, reader.enter())
           break
         }
         case 5: {
-          obj.sealed = SealedBoxes.read(reader, reader.enter(), limits?.sealed)
+          obj.sealed = SealedBoxes.read(reader, reader.enter())
           break
         }
         case 10: {
-          obj.offer = Offer.read(reader, reader.enter(), limits?.offer)
+          obj.offer = Offer.read(reader, reader.enter())
           break
         }
         case 11: {
-          obj.accept = Accept.read(reader, reader.enter(), limits?.accept)
+          obj.accept = Accept.read(reader, reader.enter())
           break
         }
         case 12: {
-          obj.chunk = Chunk.read(reader, reader.enter(), limits?.chunk)
+          obj.chunk = Chunk.read(reader, reader.enter())
           break
         }
         case 13: {
-          obj.ack = Ack.read(reader, reader.enter(), limits?.ack)
+          obj.ack = Ack.read(reader, reader.enter())
           break
         }
         case 14: {
-          obj.done = Done.read(reader, reader.enter(), limits?.done)
+          obj.done = Done.read(reader, reader.enter())
           break
         }
       }
@@ -127,8 +129,8 @@ export namespace LinkFrame {
     return encodeFrame(LinkFrame, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LinkFrame>): LinkFrame {
-    return LinkFrame.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LinkFrame {
+    return LinkFrame.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -158,7 +160,7 @@ export namespace LinkHello {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LinkHello>['limits']): LinkHello {
+  export function read (reader: FrameReader, end: number): LinkHello {
     const obj: any = {
       major: 0,
       minor: 0,
@@ -193,8 +195,8 @@ export namespace LinkHello {
     return encodeFrame(LinkHello, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LinkHello>): LinkHello {
-    return LinkHello.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LinkHello {
+    return LinkHello.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -203,6 +205,8 @@ export interface SealedBoxes {
 }
 
 export namespace SealedBoxes {
+  export const limits = { boxes: 16384 }
+
   export function write (obj: Partial<SealedBoxes>, w: FrameWriter): void {
     if (obj.boxes != null && obj.boxes.length > 0) {
       for (const value of obj.boxes) {
@@ -211,7 +215,7 @@ export namespace SealedBoxes {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SealedBoxes>['limits']): SealedBoxes {
+  export function read (reader: FrameReader, end: number): SealedBoxes {
     const obj: any = {
       boxes: []
     }
@@ -219,11 +223,12 @@ export namespace SealedBoxes {
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
-          if (limits?.boxes != null && obj.boxes.length === limits.boxes) {
-            throw new RangeError('Decode error - repeated field "boxes" had too many elements')
+          if (obj.boxes.length === limits.boxes) {
+            throw new RangeError(`SealedBoxes.boxes has too many elements, the limit is ${limits.boxes}`)
           }
 
-          obj.boxes.push(SealedBox.read(reader, reader.enter(), limits?.boxes$))
+          reader.count()
+          obj.boxes.push(SealedBox.read(reader, reader.enter()))
           break
         }
       }
@@ -236,8 +241,8 @@ export namespace SealedBoxes {
     return encodeFrame(SealedBoxes, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<SealedBoxes>): SealedBoxes {
-    return SealedBoxes.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): SealedBoxes {
+    return SealedBoxes.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -267,7 +272,7 @@ export namespace SealedBox {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<SealedBox>['limits']): SealedBox {
+  export function read (reader: FrameReader, end: number): SealedBox {
     const obj: any = {
       clusterId: noBytes,
       keyId: noBytes,
@@ -303,8 +308,8 @@ export namespace SealedBox {
     return encodeFrame(SealedBox, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<SealedBox>): SealedBox {
-    return SealedBox.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): SealedBox {
+    return SealedBox.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -324,7 +329,7 @@ export namespace GroupBatch {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupBatch>['limits']): GroupBatch {
+  export function read (reader: FrameReader, end: number): GroupBatch {
     const obj: any = {
       clusterId: noBytes,
       body: noBytes
@@ -350,8 +355,8 @@ export namespace GroupBatch {
     return encodeFrame(GroupBatch, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupBatch>): GroupBatch {
-    return GroupBatch.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): GroupBatch {
+    return GroupBatch.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -364,6 +369,8 @@ export interface GroupMessages {
 }
 
 export namespace GroupMessages {
+  export const limits = { messages: 65536 }
+
   export function write (obj: Partial<GroupMessages>, w: FrameWriter): void {
     if ((obj.fromIncarnation != null && obj.fromIncarnation !== '')) {
       w.string(10, obj.fromIncarnation)
@@ -388,7 +395,7 @@ export namespace GroupMessages {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<GroupMessages>['limits']): GroupMessages {
+  export function read (reader: FrameReader, end: number): GroupMessages {
     const obj: any = {
       fromIncarnation: '',
       toIncarnation: '',
@@ -408,11 +415,12 @@ export namespace GroupMessages {
           break
         }
         case 3: {
-          if (limits?.messages != null && obj.messages.length === limits.messages) {
-            throw new RangeError('Decode error - repeated field "messages" had too many elements')
+          if (obj.messages.length === limits.messages) {
+            throw new RangeError(`GroupMessages.messages has too many elements, the limit is ${limits.messages}`)
           }
 
-          obj.messages.push(RaftMessage.read(reader, reader.enter(), limits?.messages$))
+          reader.count()
+          obj.messages.push(RaftMessage.read(reader, reader.enter()))
           break
         }
         case 4: {
@@ -433,8 +441,8 @@ export namespace GroupMessages {
     return encodeFrame(GroupMessages, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<GroupMessages>): GroupMessages {
-    return GroupMessages.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): GroupMessages {
+    return GroupMessages.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -499,7 +507,7 @@ export namespace RaftMessage {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<RaftMessage>['limits']): RaftMessage {
+  export function read (reader: FrameReader, end: number): RaftMessage {
     const obj: any = {
       kind: 0,
       term: 0,
@@ -570,8 +578,8 @@ export namespace RaftMessage {
     return encodeFrame(RaftMessage, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<RaftMessage>): RaftMessage {
-    return RaftMessage.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): RaftMessage {
+    return RaftMessage.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -591,7 +599,7 @@ export namespace LinkRefusal {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<LinkRefusal>['limits']): LinkRefusal {
+  export function read (reader: FrameReader, end: number): LinkRefusal {
     const obj: any = {
       code: '',
       message: ''
@@ -617,8 +625,8 @@ export namespace LinkRefusal {
     return encodeFrame(LinkRefusal, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<LinkRefusal>): LinkRefusal {
-    return LinkRefusal.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): LinkRefusal {
+    return LinkRefusal.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -633,7 +641,7 @@ export namespace Ping {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Ping>['limits']): Ping {
+  export function read (reader: FrameReader, end: number): Ping {
     const obj: any = {
       holding: false
     }
@@ -654,8 +662,8 @@ export namespace Ping {
     return encodeFrame(Ping, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Ping>): Ping {
-    return Ping.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Ping {
+    return Ping.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -745,7 +753,7 @@ export namespace Offer {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Offer>['limits']): Offer {
+  export function read (reader: FrameReader, end: number): Offer {
     const obj: any = {
       clusterId: noBytes,
       fromIncarnation: '',
@@ -841,8 +849,8 @@ export namespace Offer {
     return encodeFrame(Offer, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Offer>): Offer {
-    return Offer.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Offer {
+    return Offer.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -862,7 +870,7 @@ export namespace Accept {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Accept>['limits']): Accept {
+  export function read (reader: FrameReader, end: number): Accept {
     const obj: any = {
       next: 0
     }
@@ -887,8 +895,8 @@ export namespace Accept {
     return encodeFrame(Accept, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Accept>): Accept {
-    return Accept.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Accept {
+    return Accept.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -923,7 +931,7 @@ export namespace Chunk {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Chunk>['limits']): Chunk {
+  export function read (reader: FrameReader, end: number): Chunk {
     const obj: any = {
       seq: 0,
       hash: noBytes,
@@ -949,7 +957,7 @@ export namespace Chunk {
           break
         }
         case 5: {
-          obj.end = Tally.read(reader, reader.enter(), limits?.end)
+          obj.end = Tally.read(reader, reader.enter())
           break
         }
       }
@@ -962,8 +970,8 @@ export namespace Chunk {
     return encodeFrame(Chunk, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Chunk>): Chunk {
-    return Chunk.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Chunk {
+    return Chunk.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -983,7 +991,7 @@ export namespace Tally {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Tally>['limits']): Tally {
+  export function read (reader: FrameReader, end: number): Tally {
     const obj: any = {
       count: 0,
       sum: 0
@@ -1009,8 +1017,8 @@ export namespace Tally {
     return encodeFrame(Tally, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Tally>): Tally {
-    return Tally.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Tally {
+    return Tally.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -1025,7 +1033,7 @@ export namespace Ack {
     }
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Ack>['limits']): Ack {
+  export function read (reader: FrameReader, end: number): Ack {
     const obj: any = {
       next: 0
     }
@@ -1046,8 +1054,8 @@ export namespace Ack {
     return encodeFrame(Ack, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Ack>): Ack {
-    return Ack.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Ack {
+    return Ack.read(new FrameReader(buf), buf.length)
   }
 }
 
@@ -1057,7 +1065,7 @@ export namespace Done {
   export function write (obj: Partial<Done>, w: FrameWriter): void {
   }
 
-  export function read (reader: FrameReader, end: number, limits?: DecodeOptions<Done>['limits']): Done {
+  export function read (reader: FrameReader, end: number): Done {
     const obj: any = {}
 
     while (reader.pos < end) {
@@ -1072,7 +1080,7 @@ export namespace Done {
     return encodeFrame(Done, obj).slice()
   }
 
-  export function decode (buf: Uint8Array, opts?: DecodeOptions<Done>): Done {
-    return Done.read(new FrameReader(buf), buf.length, opts?.limits)
+  export function decode (buf: Uint8Array): Done {
+    return Done.read(new FrameReader(buf), buf.length)
   }
 }
