@@ -7,9 +7,8 @@ import { systemClock } from '../../src/base/async/clock.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../../src/base/size-limits.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { MalformedFrameError } from '../../src/errors.js'
-import { FormationView, Proposal } from '../../src/formation/pb/formation.js'
+import { FormationView } from '../../src/formation/pb/formation.js'
 import { MAX_CONTACTS } from '../../src/formation/pure/core.js'
-import { MAX_FOUNDERS } from '../../src/formation/pure/proposal.js'
 import { CommandConnection } from '../../src/wire/command/command-connection.js'
 import { CommandSeal, noCommands } from '../../src/wire/command/command-seal.js'
 import { CommandStream } from '../../src/wire/command/command-stream.js'
@@ -84,8 +83,8 @@ describe('each list', () => {
     expect(lists).toBe(schema.text.replace(/\/\/.*/g, '').match(/\brepeated\b|\bmap *</g)?.length)
   })
 
-  it('of the formation protocol has room for what a node sends', () => {
-    expect([FormationView.limits.contacts, Proposal.limits.founders]).toEqual([MAX_CONTACTS, MAX_FOUNDERS])
+  it('of contacts has room for all that a node sends', () => {
+    expect(FormationView.limits.contacts).toBe(MAX_CONTACTS)
   })
 })
 

@@ -44,7 +44,6 @@ export interface ProposalState {
   readonly dead: boolean
 }
 
-export const MAX_FOUNDERS = 64
 /** Highest attempt that is accepted. Bounded, so that a malicious peer cannot use up the numbers. */
 export const MAX_ATTEMPT = 1_000_000
 
