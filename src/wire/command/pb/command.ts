@@ -9487,6 +9487,7 @@ export interface Precedence {
   waitsToMerge: boolean
   conflicts: string[]
   outlived: string[]
+  isWritten?: boolean
 }
 
 export namespace Precedence {
@@ -9519,6 +9520,10 @@ export namespace Precedence {
       for (const value of obj.outlived) {
         w.string(50, value)
       }
+    }
+
+    if (obj.isWritten != null) {
+      w.varint(56, obj.isWritten ? 1 : 0)
     }
   }
 
@@ -9564,6 +9569,10 @@ export namespace Precedence {
 
           reader.count()
           obj.outlived.push(reader.string())
+          break
+        }
+        case 7: {
+          obj.isWritten = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
       }
