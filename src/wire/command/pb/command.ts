@@ -9597,6 +9597,7 @@ export namespace Precedence {
     if (obj.waitsToMerge != null) bytes += 10
     if (obj.conflicts != null) for (const value of obj.conflicts) bytes += 16 + 16 + 3 * value.length
     if (obj.outlived != null) for (const value of obj.outlived) bytes += 16 + 16 + 3 * value.length
+    if (obj.isWritten != null) bytes += 10
     return bytes
   }
 }
