@@ -41,7 +41,11 @@ const log: Story = (cluster, size, value) => {
     lastIndex: async () => await times(CALLS, async () => await events.lastIndex()),
     follow: async () => {
       let count = 0
-      for await (const _ of events.follow()) if (++count === size) break
+      const last = await events.lastIndex()
+      for await (const { index } of events.follow()) {
+        count++
+        if (index === last) break
+      }
       return count
     },
     trim: async () => await events.trim(Number.MAX_SAFE_INTEGER).then(() => size),

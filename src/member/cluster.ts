@@ -9,7 +9,7 @@ import { availabilityOf, knowsCutOff } from '../requests/member/availability.js'
 import { checkLeave, memberChanges, requestVote } from '../requests/protocol/member-changes.js'
 import { whenReady } from '../requests/member/when-ready.js'
 import { HeldWrites } from '../requests/member/held-writes.js'
-import { RestartWait } from '../requests/member/restart-wait.js'
+import { FirstLeaderWait } from '../requests/member/first-leader-wait.js'
 import { raiseMachineVersion } from '../requests/member/machine-version.js'
 import { emptyPolicy } from '../access/policy.js'
 import { policyOf, viewPolicy } from '../access/policy-edits.js'
@@ -89,7 +89,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   #madeWrites: GatheredWrites | undefined
   #madeReads: GatheredReads | undefined
   #madePolls: LongPolls | undefined
-  #restartWait: RestartWait | undefined
+  #leaderWait: FirstLeaderWait | undefined
   #heldWrites: HeldWrites | undefined
   /** Exists while there are listeners, because it takes 2 KB. */
   #events: TypedEventEmitter<ClusterEvents> | undefined
@@ -518,24 +518,25 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   get #isStarting (): boolean { return this.#member.isForming || this.#member.awaitsFirstLeader }
 
-  /** Waits for a group that is forming, or for its first leader after that or after a restart. The timeout of the call starts afterwards. */
+  /** Waits for a group that is forming, and for its first leader, also after a restart. The timeout of the call starts afterwards. */
   async #whenStarted (options: ProposeOptions = {}): Promise<void> {
     const { signal, timeoutMs } = options
     if (this.#member.isForming) await this.#member.whenFormed(signal, timeoutMs)
-    if (this.#member.awaitsFirstLeader && this.#waitsAfterRestart(options)) await (this.#restartWait ??= new RestartWait(this.host)).wait(signal)
+    if (!this.#member.awaitsFirstLeader || !this.#waitsForLeader(options)) return
+    await (this.#leaderWait ??= new FirstLeaderWait(this.host)).wait(signal)
   }
 
-  #waitsAfterRestart ({ timeoutMs, forward, isLimited }: ProposeOptions = {}): boolean {
+  #waitsForLeader ({ timeoutMs, forward, isLimited }: ProposeOptions = {}): boolean {
     return this.host.options.hasRequestTimeout !== true && timeoutMs === undefined && forward !== false && isLimited !== true
   }
 
   /** Calls `send` after {@link #whenStarted}, and after the earlier writes that have waited. */
   #writeWhenStarted (options: ProposeOptions | undefined, send: () => Promise<Proposed>): Promise<Proposed> {
     const { isForming, awaitsFirstLeader } = this.#member
-    if (isForming || (awaitsFirstLeader && this.#waitsAfterRestart(options))) {
+    if (isForming || (awaitsFirstLeader && this.#waitsForLeader(options))) {
       return (this.#heldWrites ??= new HeldWrites()).hold(this.#whenStarted(options), send)
     }
-    // After a restart, a write with a time limit must not end the wait of the others.
+    // Before the first leader, a write with a time limit must not end the wait of the others.
     if (!awaitsFirstLeader || this.host.options.hasRequestTimeout === true) this.#heldWrites?.release()
     return send()
   }

@@ -7,6 +7,8 @@ import { BODY_SHAPE } from '../../src/addons/gateway/body.js'
 import { txnShape } from '../../src/addons/gateway/endpoints/txn.js'
 import { resolveGatewayOptions } from '../../src/addons/gateway/options.js'
 import { MAX_HEADER_BYTES } from '../../src/addons/gateway/server.js'
+import { MAX_LEVELS } from '../../src/base/json.js'
+import { MAX_BOUND_BYTES } from '../../src/requests/protocol/spans.js'
 import { MAX_DEPTH, MAX_ENTRY_LENGTH } from '../../src/base/json-source.js'
 import { MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS, MAX_ROW_BYTES } from '../../src/kv/store/kv-snapshot.js'
 import { MAX_EXPIRING_BATCH } from '../../src/api/kv-limits.js'
@@ -50,6 +52,8 @@ type Rows = ReadonlyArray<readonly [string, ...number[]]>
 
 const forUsers: Rows = [
   ['key', defaultLimits.key, MAX_KEY_BYTES],
+  ['`prefix`', MAX_BOUND_BYTES],
+  ['levels', MAX_LEVELS],
   ['value', defaultLimits.value, MAX_VALUE_BYTES],
   ['command', defaultLimits.command, MAX_COMMAND_BYTES],
   ['operations in a batch', defaultLimits.batch, MAX_BATCH_OPERATIONS],

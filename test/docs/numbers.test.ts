@@ -13,7 +13,7 @@ import { MAJOR, MINOR } from '../../src/wire/link/link-frames.js'
 import { DEFAULT_RESERVE } from '../../src/health/space/disk-gauge.js'
 import { DEFAULT_REPLICAS, resolvePoolOptions } from '../../src/addons/pool/options.js'
 import { TRACK_MS } from '../../src/requests/client/member-tracker.js'
-import { RESTART_WAIT_MS } from '../../src/requests/member/restart-wait.js'
+import { FIRST_LEADER_MS } from '../../src/requests/member/first-leader-wait.js'
 import { MIRROR_DEFAULTS } from '../../src/requests/handle/mirror/mirror.js'
 import { root } from './program.js'
 import { namesIn, numbersIn, page, rowsOf } from './tables.js'
@@ -34,7 +34,7 @@ function defaultsIn (markdown: string, header: string): Record<string, number[]>
 
 describe('the numbers in the manual are those of the code', () => {
   it('for the wait after a restart, and for clients that track the members', () => {
-    expect([RESTART_WAIT_MS, page('guide/forming.md')]).toEqual([2 * 60_000, expect.stringContaining('up to two minutes')])
+    expect([FIRST_LEADER_MS, page('guide/forming.md')]).toEqual([2 * 60_000, expect.stringContaining('up to two minutes')])
     expect(page('internals/security.md')).toContain(`for the others every ${TRACK_MS / 1_000} s`)
   })
 

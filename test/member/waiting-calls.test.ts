@@ -8,7 +8,7 @@ import { MemberState } from '../../src/member/context/member-state.js'
 import { LeaderRoute } from '../../src/requests/member/leader-route.js'
 import { MemberReads } from '../../src/requests/member/member-reads.js'
 import { MemberWrites } from '../../src/requests/member/member-writes.js'
-import { RESTART_WAIT_MS } from '../../src/requests/member/restart-wait.js'
+import { FIRST_LEADER_MS } from '../../src/requests/member/first-leader-wait.js'
 import { PeerWatch } from '../../src/mesh/peer-watch.js'
 import { FormingNotice } from '../../src/mesh/peers/forming-notice.js'
 import { CutOffError } from '../../src/base/request-errors.js'
@@ -102,7 +102,7 @@ describe.each([['restart', 'isRestarted'], ['founding', 'isJustFounded']] as con
   it('fails after two minutes, or when its signal aborts', async () => {
     const { follower, cluster } = restarted()
     const call = cluster.set('k', 'v')
-    expect(await follower.after(RESTART_WAIT_MS - 100, call)).toBe('waits')
+    expect(await follower.after(FIRST_LEADER_MS - 100, call)).toBe('waits')
     expect(await follower.after(200, call)).toMatchObject({ name: 'NoLeaderError', outcome: 'refused' })
     const caller = new AbortController()
     const read = cluster.get('k', { signal: caller.signal })
@@ -112,7 +112,7 @@ describe.each([['restart', 'isRestarted'], ['founding', 'isJustFounded']] as con
 
   it('has no limit in an optional namespace', async () => {
     const { follower, cluster, served } = restarted({ optional: true })
-    expect(await follower.after(10 * RESTART_WAIT_MS, cluster.set('k', 'v'))).toBe('waits')
+    expect(await follower.after(10 * FIRST_LEADER_MS, cluster.set('k', 'v'))).toBe('waits')
     expect(follower.warnings).toEqual([expect.stringMatching(/until the group is back.*b and c are missing/)])
     follower.follow(LEADER)
     await follower.clock.advance(1)

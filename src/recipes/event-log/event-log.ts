@@ -89,8 +89,8 @@ export class EventLog {
   }
 
   /**
-   * Appends an event. Resolves when it is committed, and the log is trimmed to `retain`. `index` is its revision. After the commit, `signal`
-   * makes it resolve at once, and the trim goes on.
+   * Appends an event. Resolves when it is committed, and the log is trimmed to `retain`. `index` is its revision. After the commit,
+   * `signal` makes it resolve at once, and the trim goes on.
    */
   async append (event: Value, options?: WriteOptions): Promise<{ index: number }> {
     checkOptions(options, ['signal', 'forward', 'peer'], 'the options of append')

@@ -10,8 +10,8 @@ import type { KeySpan } from '../../machine/types.js'
  * includes them.
  */
 const FIRST = Uint8Array.of(1)
-/** Longer than any key, because a row of a recipe may have a whole key in its name. It does not depend on `limits.key`, which may shrink. */
-const MAX_BOUND_BYTES = MAX_KEY_BYTES + 1024
+/** Longer than any key, because the name of a recipe's row may contain one. `limits.key` would hide older keys if it is lowered. */
+export const MAX_BOUND_BYTES = MAX_KEY_BYTES + 1024
 
 /**
  * Returns the first key of a range and the first one after it.
@@ -45,7 +45,8 @@ export function toBound (bound: unknown, name: string): Uint8Array {
 /** @throws TooLargeError */
 export function checkBound ({ byteLength }: Uint8Array, name: string): void {
   if (byteLength <= MAX_BOUND_BYTES) return
-  throw new TooLargeError(`"${name}" of the range has ${byteLength} bytes, and no key has more than ${MAX_KEY_BYTES}: pass a key or its beginning`)
+  throw new TooLargeError(`"${name}" of the range has ${byteLength} bytes, and no key has more than ${MAX_KEY_BYTES}: ` +
+    'pass a key or its beginning')
 }
 
 function named (from: Uint8Array): Uint8Array { return from.byteLength === 0 ? FIRST : from }

@@ -6,9 +6,9 @@ import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { NodeContext } from '../../member/context/node-context.js'
 
 /** Longest wait of a call for the first leader, in ms. In an optional namespace, there is no limit. */
-export const RESTART_WAIT_MS = 120_000
+export const FIRST_LEADER_MS = 120_000
 
-export interface RestartWaitInit {
+export interface FirstLeaderWaitInit {
   readonly member: MemberView
   readonly route: Pick<LeaderRoute, 'isCutOff' | 'peer'>
   readonly node: Pick<NodeContext, 'deadlines' | 'formingNotice'>
@@ -16,27 +16,27 @@ export interface RestartWaitInit {
 }
 
 /**
- * Lets the program's calls wait for the first leader. After a restart, a platform may start the other voters much later than this one. After
- * a founding, a busy node may have a hundred elections before this one.
+ * Lets the program's calls wait for the first leader. After a restart, a platform may start the other voters much later than this one.
+ * After a founding, a busy node may have a hundred elections before this one.
  */
-export class RestartWait {
+export class FirstLeaderWait {
   #calls = 0
   #nextLook: Timer | undefined
   #notice: Timer | undefined
 
-  constructor (private readonly init: RestartWaitInit) {}
+  constructor (private readonly init: FirstLeaderWaitInit) {}
 
   /**
    * Resolves once this member has had a leader, or another member can serve its calls.
    *
-   * @throws NoLeaderError after {@link RESTART_WAIT_MS}
+   * @throws NoLeaderError after {@link FIRST_LEADER_MS}
    */
   async wait (signal: AbortSignal | undefined): Promise<void> {
     const { member, route, options } = this.init
     if (this.#calls++ === 0) this.#keepSearching()
     try {
       const isServed = (): true | undefined => !member.awaitsFirstLeader || route.peer !== undefined ? true : undefined
-      await member.until(isServed, options.isOptional ? Infinity : RESTART_WAIT_MS, signal, () => member.leaderless())
+      await member.until(isServed, options.isOptional ? Infinity : FIRST_LEADER_MS, signal, () => member.leaderless())
     } finally {
       if (--this.#calls === 0) {
         this.#nextLook?.cancel()
