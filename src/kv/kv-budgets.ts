@@ -17,7 +17,7 @@ export interface KvBudgetLimits {
 export class KvBudgets {
   readonly pending: SharedBudget<{ startWrite: () => void }>
   readonly caches: SharedBudget<{ dropCache: () => void }>
-  readonly views: SharedBudget<{ close: () => void }>
+  readonly views: SharedBudget<{ shrink: (keep: number) => void }>
   readonly historyBatchBytes: number
 
   constructor (limits: KvBudgetLimits = {}) {
@@ -25,6 +25,6 @@ export class KvBudgets {
     this.historyBatchBytes = historyBatchBytes
     this.pending = new SharedBudget(pendingBytes, buffer => { buffer.startWrite() })
     this.caches = new SharedBudget(cachedBytes, machine => { machine.dropCache() })
-    this.views = new SharedBudget(limits.viewBytes ?? 128 * 1024 * 1024, view => { view.close() })
+    this.views = new SharedBudget(limits.viewBytes ?? 128 * 1024 * 1024, (views, keep) => { views.shrink(keep) }, 'excess')
   }
 }

@@ -28,7 +28,7 @@ import { PageBuilder, readNames, readRange } from './store/read-rows.js'
 import { KvTables } from './store/kv-tables.js'
 import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
-import { PastRows } from './rows/past-rows.js'
+import { OpenViews, PastRows } from './rows/past-rows.js'
 import { RunningFingerprint } from './rows/running-fingerprint.js'
 import { hashKey } from './rows/hashes.js'
 import { decodeFingerprint, decodeMeta } from './rows/kv-rows.js'
@@ -153,8 +153,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #quota: Uint8Array | undefined
   #absorbedRevision = 0
   #floors = decodeFloors(undefined)
-  /** Undefined while no view is open. */
-  #views: Set<PastRows> | undefined
+  /** Undefined until the first view is opened. */
+  #views: OpenViews | undefined
 
   constructor (options: KvMachineOptions) {
     this.#store = options.store
@@ -446,7 +446,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   #setCell (name: string, cell: Cell, before: Tallied | undefined): void {
-    if (this.#views !== undefined && cell.table === 'row') for (const view of this.#views) view.save(name, cell.key)
+    if (cell.table === 'row') this.#views?.save(name, cell.key)
     const keyHash = hashKey(cell.table, cell.key)
     this.#tally.replace(before, cell, keyHash)
     const existed = before?.row !== undefined || before?.value !== undefined
@@ -663,20 +663,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   async openView (options: RowsViewOptions): Promise<RowsView> {
     while (!this.#unstage(this.#serving)) await this.#serving.turn()
-    return new PastRows({
-      revision: this.#revision,
-      // Not `rowNow`, which shows staged cells before the view has saved their rows.
+    this.#views ??= new OpenViews({
+      // Not `rowNow`, which shows staged cells before their old rows are saved.
       row: (name, key, withoutValue) => (withoutValue ? this.#cellWithoutValue(name, key) : this.cell(name, 'row', key))?.row,
-      page: (page, top) => this.#reported(this.#page(page, top)),
-      onResize: (view, bytes) => {
-        if (bytes > 0) (this.#views ??= new Set()).add(view)
-        else if (this.#views?.delete(view) === true && this.#views.size === 0) this.#views = undefined
-        this.#viewBudget?.set(view, bytes)
-      }
-    }, options)
+      page: (page, top) => this.#reported(this.#page(page, top))
+    }, this.#viewBudget)
+    return new PastRows(this.#views, this.#revision, options)
   }
-
-  #closeViews (): void { for (const view of this.#views ?? []) view.close() }
 
   changes (options: ChangesOptions): Promise<Changes> { return this.#reported(this.#readChanges(options)) }
 
@@ -748,7 +741,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (tables === this.#tables) this.#names.loaded(region, names)
   }
 
-  async #page ({ limit, maxBytes, keysOnly, skips, ...span }: RowsOptions, top?: Layer): Promise<RowsPage> {
+  async #page ({ limit, maxBytes, keysOnly, skips, ...span }: RowsOptions, top?: () => Layer[]): Promise<RowsPage> {
     const share = this.#serving
     while (!this.#unstage(share)) await share.turn()
     const revision = this.#revision
@@ -756,11 +749,12 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const page = new PageBuilder(limit, maxBytes, keysOnly === true)
     // Each waiter for a lock reads a short page. A scan of the store would step over the tombstones of all earlier tickets.
     const known = limit < MAX_CELLS_NOW ? this.#names.keys({ table: 'row', ...span }, limit + 1, span.reverse) : undefined
-    if (known !== undefined && (top?.size ?? 0) === 0 && skips === undefined) {
+    const past = top?.() ?? []
+    if (known !== undefined && past.length === 0 && skips === undefined) {
       for (const key of known) if (!page.add(this.#indexedCell('row', key))) break
       return page.finish(revision)
     }
-    const layers = top === undefined ? this.#layers : [...this.#layers, top]
+    const layers = [...this.#layers, ...past]
     for await (const cells of this.#tables.scan(layers, { table: 'row', ...skips === undefined && { limit: limit + 1 }, ...span, share })) {
       for (let i = 0; i < cells.length; i++) {
         // Each check may read from the disk.
@@ -936,7 +930,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       ops: tables.putMeta({ applied: meta.index, revision: restored.revision, compacted: restored.compacted, contents }, fingerprint),
       commit: async () => {
         const old = this.#tables.generation
-        this.#closeViews()
+        this.#views?.close()
         this.#tables = tables
         this.#rows = new RowCache()
         this.#names.clear()
@@ -971,7 +965,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       if (canFlush) await this.flush()
     } finally {
       this.#closing.abort()
-      this.#closeViews()
+      this.#views?.close()
       // A large write that has paused could otherwise land after the namespace's data is deleted.
       await this.#buffer.writing
       await this.#lookingUp

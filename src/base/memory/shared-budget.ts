@@ -3,7 +3,7 @@ const STEP = 1 / 16
 
 /**
  * Limits the sum of what the namespaces of a node use of one resource. Limits for each namespace are not enough, because a node may have
- * thousands of them.
+ * thousands of them. Each user must stand for a whole namespace, or one with many small users would displace the others.
  *
  * The limit is soft: when the sum exceeds it, the largest users are asked to release their part, which may take a while.
  */
@@ -42,8 +42,9 @@ export class SharedBudget<User> {
     const keep = this.takes === 'all' ? 0 : commonLevel(largest.map(([, amount]) => amount), excess)
     for (const [user, amount] of largest) {
       if (excess <= 0 || amount <= keep) return
-      excess -= amount - keep
       this.release(user, keep)
+      // A user that cannot divide its part releases more than it was asked to. That spares the next ones.
+      excess -= amount - Math.min(keep, this.#amounts.get(user) ?? 0)
     }
   }
 }

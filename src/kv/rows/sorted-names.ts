@@ -21,13 +21,11 @@ export class SortedNames {
     this.#sorted.splice(lowerBound(this.#sorted, name), 1)
   }
 
-  /** Deletes the names from `first` (inclusive) to `end` (exclusive) that `isGone` accepts, and returns them. */
-  deleteBetween (first: string, end: string, isGone: (name: string) => boolean): string[] {
+  /** Deletes the names from `first` (inclusive) to `end` (exclusive), and returns them. */
+  deleteBetween (first: string, end: string): string[] {
     this.#sort()
     const from = lowerBound(this.#sorted, first)
-    const names = this.#sorted.splice(from, lowerBound(this.#sorted, end) - from)
-    for (const name of names) if (!isGone(name)) this.add(name)
-    return names.filter(isGone)
+    return this.#sorted.splice(from, lowerBound(this.#sorted, end) - from)
   }
 
   /** Returns the names from `first` (inclusive) to `end` (exclusive). Don't change the set before the iteration ends. */
