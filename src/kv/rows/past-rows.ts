@@ -3,7 +3,7 @@ import { cellName, namesOf, sizeOf } from './overlay.js'
 import { SortedNames } from './sorted-names.js'
 import type { Cell, Layer } from './overlay.js'
 import type { KvRow } from '../commands/kv-types.js'
-import type { KvBudgets } from '../kv-budgets.js'
+import type { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { KeySpan, RowsOptions, RowsPage, RowsView, RowsViewOptions } from '../../machine/types.js'
 
 /** An open view counts as this many bytes besides its cells. This bounds the number of views, each of which a write may check. */
@@ -29,7 +29,7 @@ export class OpenViews {
   readonly byUse = new Set<PastRows>()
   bytes = 0
 
-  constructor (readonly rows: ViewedRows, private readonly budget: KvBudgets['views'] | undefined) {}
+  constructor (readonly rows: ViewedRows, private readonly budget: SharedBudget<Pick<OpenViews, 'shrink'>> | undefined) {}
 
   /** Call it before a row changes. */
   save (name: string, changed: Uint8Array): void {

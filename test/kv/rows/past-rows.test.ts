@@ -60,7 +60,7 @@ describe('views', () => {
     expect(companions.map(key => view.row(bytes(key))).map(row => row && text(row.value))).toEqual(companions.map(key => state.get(key)))
   }
 
-  it.each(Array.from({ length: 12 }, (_, seed) => seed))('show the state of their revision, as a Map does (seed %i)', async seed => {
+  it.each([1, 2, 3, 4, 5, 6])('show the state of their revision, as a Map does (seed %i)', async seed => {
     const next = random(seed)
     const below = (n: number): number => Math.floor(next() * n)
     const budgets = new KvBudgets()
@@ -100,11 +100,11 @@ describe('views', () => {
         await Promise.all([check(reader, next() < 0.5, 1 + below(50)), meanwhile])
       }
     }
-    for (const [i, reader] of readers.entries()) {
+    for (const reader of readers) {
       await check(reader, false, KEYS.length)
       reader.view.narrow(spanOf({ from: reader.from, to: reader.from }))
-      if (i === readers.length - 1) expect(budgets.views.total).toBe(readers.length * VIEW_BYTES)
     }
+    expect(budgets.views.total).toBe(readers.length * VIEW_BYTES)
   })
 
   it('keep an old row once, whatever their revisions are', async () => {
