@@ -18,7 +18,7 @@ const PAGE = 1_000
  * no other key.
  */
 export async function readExpiredRows (
-  state: Pick<KvState, 'rowNow' | 'rows'>, span: KeySpan, position: Uint8Array, time: number, share: Share
+  state: Pick<KvState, 'revision' | 'rowNow' | 'rows'>, span: KeySpan, position: Uint8Array, time: number, share: Share
 ): Promise<ExpiredRows> {
   const due = dueSpan(TIMES, readTime(state.rowNow(TIMES.head)?.value), time)
   const asked = concat(DUE_ROWS, position)
@@ -35,5 +35,6 @@ export async function readExpiredRows (
     const row = state.rowNow(keyOfEntry(entry.key) as Uint8Array)
     if (row !== undefined && isExpiredAt(view, row, time)) rows.push(rowWithoutValue(row))
   }
-  return { rows, more, next: (more ? keyAfter(entries[entries.length - 1].key) : due.to).slice(DUE_ROWS.length) }
+  const next = (more ? keyAfter(entries[entries.length - 1].key) : due.to).slice(DUE_ROWS.length)
+  return { rows, more, next, revision: state.revision }
 }

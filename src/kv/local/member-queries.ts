@@ -125,7 +125,7 @@ export class MemberQueries {
       const { span, expiredFrom } = query
       if (expiredFrom === undefined || page.compacted !== undefined) return page
       const { kv, expiredAt } = await this.init.kv.readable(STALE, options, span)
-      if (expiredAt === undefined) return page
+      if (expiredAt === undefined) return { ...page, expired: { rows: [], more: false, next: expiredFrom, revision: kv.revision } }
       const { group } = this.init.member
       const expired = await this.#longPages.run(async () => await readExpiredRows(kv, span, expiredFrom, expiredAt, this.init.share))
       this.#checkStillOpen(group)

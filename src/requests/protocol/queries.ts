@@ -42,8 +42,10 @@ export function laterPosition (position: WatchPosition, revision: number): Watch
 /** A row with the ms that its key has left, if it has a ttl. */
 export interface RowWithTtl extends KvRow { readonly ttl?: number }
 
-/** Rows without their values, which have expired and are not deleted yet. `next` is the position after them. */
-export interface ExpiredRows { readonly rows: readonly KvRow[], readonly more: boolean, readonly next: Uint8Array }
+/** Rows without their values, which have expired and are not deleted up to `revision`. `next` is the position after them. */
+export interface ExpiredRows {
+  readonly rows: readonly KvRow[], readonly more: boolean, readonly next: Uint8Array, readonly revision: number
+}
 
 export interface LeaseTtl {
   readonly id: number

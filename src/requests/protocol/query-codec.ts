@@ -121,7 +121,7 @@ const changes: QueryCodec<'changes'> = {
     const { changes, next, expired } = answer
     const changeList = { changes: changes.flatMap(writeChange), next: next.revision, nextSkip: next.skip }
     if (expired === undefined) return { changeList }
-    const rowList = { rows: expired.rows.map(writeRow), more: expired.more }
+    const rowList = { rows: expired.rows.map(writeRow), more: expired.more, freshness: encodeFreshness({ ...expired, age: 0 }) }
     return { changeList: { ...changeList, nextExpired: expired.next as Bytes }, rowList }
   },
   decodeResponse: (response, peer, query) => {
@@ -134,10 +134,10 @@ const changes: QueryCodec<'changes'> = {
     const answer = { changes: readChanges(changes), next: { revision: next, skip: nextSkip } }
     checkChanges(answer.changes, answer.next, query)
     if (nextExpired === undefined) return answer
-    const { rows, more } = requireField(response.rowList, 'expired rows', peer)
+    const { rows, more, freshness } = requireField(response.rowList, 'expired rows', peer)
     // A page that claims more rows but does not move on would loop forever.
     if (more && !isBefore(query.expiredFrom ?? nextExpired, nextExpired)) throw wrong(peer, 'the same expired rows again')
-    return { ...answer, expired: { rows: rows.map(readRow), more, next: copyOf(nextExpired) } }
+    return { ...answer, expired: { rows: rows.map(readRow), more, next: copyOf(nextExpired), revision: freshness?.revision ?? 0 } }
   }
 }
 

@@ -104,6 +104,27 @@ describe('a mirror', () => {
     await world.until(() => mirror.age < 1_200)
   })
 
+  it('lacks an expired key after a barrier, also if the group deletes it during that, and the watch is late', async () => {
+    await set('f/expired', '')
+    const mirror = await open()
+    const ask = reader.ask.bind(reader)
+    vi.spyOn(reader, 'ask').mockImplementation(async (query, options) => {
+      if (query.type !== 'changes') return await ask(query, options)
+      if (query.expiredFrom === undefined) {
+        await new Promise<void>(resolve => { world.clock.setTimer(5_000, resolve) })
+        return await ask(query, options)
+      }
+      const page = await ask(query, options)
+      await writer.delete('f/expired')
+      return { ...page, expired: { rows: [], more: false, next: query.expiredFrom, revision: world.group.kv.revision } }
+    })
+    // This ends the poll that was sent before.
+    const revision = await set('f/other', '')
+    await world.advance(100)
+    await world.run(reader.withMirrors(revision, {}))
+    expect([...mirror.keys()]).toEqual(['f/other'])
+  })
+
   it('shares its read indexes with the other mirrors of its handle', async () => {
     for (let i = 0; i < 30; i++) {
       await open()

@@ -244,19 +244,21 @@ export class MirrorFeed<V> {
   async #catchUp (rows: MirrorRows<V>, revision: number, signal: AbortSignal): Promise<void> {
     const { random, firstChange } = this.init
     const backoff = new Backoff(WHILE_BEHIND, random)
-    while (rows === this.#rows) {
+    for (let checkedAt: number | undefined; rows === this.#rows;) {
       signal.throwIfAborted()
       this.#checkGroup(rows)
       rows.reach(this.#watched())
-      if (rows.checkedRevision >= revision) return
+      // A key that was deleted before the check is not among the expired ones.
+      if (rows.checkedRevision >= revision && rows.revision >= (checkedAt ??= rows.checkedAt)) return
       const from = rows.revision + 1
       const answer = await firstChange(from, rows.expiredFrom, signal)
       signal.throwIfAborted()
       this.#checkGroup(rows)
       // A watch that waits survives a compaction, so it decides whether there is a gap.
       if (answer.compacted === undefined) rows.reach((answer.changes[0] ?? answer.next).revision - 1)
-      if (rows.revision >= revision) rows.dropExpired(answer.compacted === undefined ? answer.expired : undefined, revision)
-      else if (rows.revision < from) await this.#nextChange(backoff.next(), signal)
+      if (checkedAt === undefined && rows.revision >= revision) {
+        rows.dropExpired(answer.compacted === undefined ? answer.expired : undefined, revision)
+      } else if (rows.revision < from) await this.#nextChange(backoff.next(), signal)
     }
   }
 

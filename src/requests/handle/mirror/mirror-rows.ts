@@ -26,14 +26,16 @@ export class MirrorRows<V> {
   #bytes = 0
   #revision = 0
   #checkedRevision = 0
+  #checkedAt = 0
   #expiredFrom: Uint8Array = new Uint8Array(0)
 
   /** @param clusterId - the group whose revisions these are */
   constructor (private readonly init: MirrorRowsInit<V>, readonly clusterId: string | undefined) {}
 
   get revision (): number { return this.#revision }
-  /** No row is left that had expired at this revision. */
+  /** No row is left that had expired at this revision, unless the group has deleted it up to {@link checkedAt}. */
   get checkedRevision (): number { return this.#checkedRevision }
+  get checkedAt (): number { return this.#checkedAt }
   /** The position of the next page of expired rows. */
   get expiredFrom (): Uint8Array { return this.#expiredFrom }
   get size (): number { return this.#rows.size }
@@ -56,6 +58,7 @@ export class MirrorRows<V> {
       this.#sorted = undefined
     }
     this.#expiredFrom = expired?.next ?? this.#expiredFrom
+    this.#checkedAt = Math.max(this.#checkedAt, expired?.revision ?? 0)
     if (expired?.more !== true) this.#checkedRevision = Math.max(this.#checkedRevision, revision)
   }
 
