@@ -4,8 +4,10 @@ import { MAX_QUEUED_CALLS } from '../../src/requests/member/leader-queue.js'
 import { MAX_HEADER, MAX_MANIFEST } from '../../src/backup/backup-file.js'
 import { JSON_FILE, MAX_CREDENTIAL_BYTES } from '../../src/cli/input-file.js'
 import { BODY_SHAPE } from '../../src/addons/gateway/body.js'
+import { STALLED_MS } from '../../src/addons/gateway/delivery.js'
 import { txnShape } from '../../src/addons/gateway/endpoints/txn.js'
 import { resolveGatewayOptions } from '../../src/addons/gateway/options.js'
+import { SEND_BYTES } from '../../src/addons/gateway/send-budget.js'
 import { MAX_HEADER_BYTES } from '../../src/addons/gateway/server.js'
 import { MAX_LEVELS } from '../../src/base/json.js'
 import { MAX_BOUND_BYTES } from '../../src/requests/protocol/spans.js'
@@ -100,6 +102,8 @@ const forUsers: Rows = [
   ['body of a request', gateway.body],
   ['requests at the same time', gateway.requests],
   ['open event streams', gateway.streams],
+  ['bytes of responses', SEND_BYTES],
+  ['time in which a client reads nothing', STALLED_MS.always, STALLED_MS.ifFull],
   ['requests, streams and bytes'],
   ['requests per second'],
   ['failed logins', gateway.failedLogins],

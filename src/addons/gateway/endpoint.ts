@@ -8,7 +8,7 @@ import type { GatewayContext } from './gateway-context.js'
 import type { JsonShape } from '../../base/json-limits.js'
 import type { Client, Cluster } from '../../api/api.js'
 import type { RequestHead } from './exchange.js'
-import type { Reply } from './reply.js'
+import type { Backlog, Reply } from './reply.js'
 
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE'
 
@@ -35,8 +35,8 @@ export interface Call<Q = unknown, B = unknown> {
   readonly request: RequestHead
   /** Aborts when the client has closed the connection, which may be long after the response. */
   readonly signal: AbortSignal
-  /** Responds with a stream of server-sent events. */
-  readonly stream: (source: EventSource) => Reply
+  /** Responds with a stream of server-sent events. Unless `backlog` is `none`, its source starts only when there is room for a page. */
+  readonly stream: (source: EventSource, backlog?: Backlog) => Reply
 }
 
 /** A call for one namespace. */

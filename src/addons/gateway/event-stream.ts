@@ -1,20 +1,18 @@
-import { isBytes } from '../../base/realms.js'
 import { SharedLimit } from './shared-limit.js'
 import { RaftMeshError } from '../../errors.js'
 import { Reply } from './reply.js'
 import type { Caller } from './callers.js'
+import type { Backlog, Chunk } from './reply.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 
 /** One server-sent event. `data` is sent as JSON. */
 export interface ServerEvent { readonly event: string, readonly data: unknown, readonly id?: string | number | undefined }
 
 /** Produces the events of a stream, which may be encoded already. `signal` aborts when the stream ends. */
-export type EventSource = (signal: AbortSignal) => AsyncIterable<ServerEvent | Uint8Array>
+export type EventSource = (signal: AbortSignal) => AsyncIterable<ServerEvent | Chunk>
 
 /** Interval of comments that keep an idle connection open, in ms. Proxies close connections after a minute without data. */
 const COMMENT_MS = 15_000
-/** How long a client may leave data unread, in ms. */
-const STALLED_MS = 60_000
 /** Interval at which the streams are checked, in ms. */
 const CHECK_MS = 1_000
 
@@ -28,8 +26,8 @@ const encoder = new TextEncoder()
 const comment = encoder.encode(': still here\n\n')
 
 /**
- * The open event streams of a gateway. A stream asks its source for the next event only when the client has read the one before, so a slow
- * client needs no memory here. A stream ends when its caller's session or token does, and when the client stops reading.
+ * The open event streams of a gateway. A stream asks its source for the next event only when the client has read the one before.
+ * A stream ends when its caller's session or token does.
  */
 export class EventStreams {
   readonly #open = new Set<Stream>()
@@ -43,7 +41,7 @@ export class EventStreams {
   get size (): number { return this.#open.size }
 
   /** @throws HttpError if there are too many streams */
-  respond (caller: Caller, source: EventSource): Reply {
+  respond (caller: Caller, source: EventSource, backlog?: Backlog): Reply {
     this.#limit.take(caller)
     const stream = new Stream(this.clock, caller, source, this.report, () => {
       this.#open.delete(stream)
@@ -51,7 +49,7 @@ export class EventStreams {
     })
     this.#open.add(stream)
     this.#watch()
-    return new Reply(200, { ...headers }, stream.body)
+    return new Reply(200, { ...headers }, stream.body, backlog)
   }
 
   close (): void {
@@ -69,10 +67,10 @@ export class EventStreams {
 }
 
 class Stream {
-  readonly body: ReadableStream<Uint8Array>
+  readonly body: ReadableStream<Chunk>
   readonly #ending = new AbortController()
-  readonly #events: AsyncIterator<ServerEvent | Uint8Array>
-  #controller: ReadableStreamDefaultController<Uint8Array> | undefined
+  readonly #events: AsyncIterator<ServerEvent | Chunk>
+  #controller: ReadableStreamDefaultController<Chunk> | undefined
   /** When the last event or comment was sent. */
   #sentAt: number
   /** Whether the client has read everything, so that the stream waits for an event. */
@@ -84,7 +82,7 @@ class Stream {
   ) {
     this.#sentAt = clock.now()
     this.#events = source(this.#ending.signal)[Symbol.asyncIterator]()
-    this.body = new ReadableStream<Uint8Array>({
+    this.body = new ReadableStream<Chunk>({
       start: controller => { this.#controller = controller },
       pull: async () => {
         this.#isWaiting = true
@@ -93,7 +91,7 @@ class Stream {
           if (done === true) this.end()
           else {
             this.#isWaiting = false
-            this.#send(isBytes(value) ? value : encodeEvent(value))
+            this.#send('event' in value ? () => encodeEvent(value) : value)
           }
         } catch (error) {
           // After an expected error, such as a closed node, the client connects again and gets the error as a response.
@@ -105,12 +103,12 @@ class Stream {
     }, { highWaterMark: 0 })
   }
 
-  /** Ends the stream if its caller has no right to it any more, or does not read it. Otherwise keeps an idle connection open. */
+  /** Ends the stream if its caller has no right to it any more. Otherwise keeps an idle connection open. */
   check (): void {
     const idleMs = this.clock.now() - this.#sentAt
     // The size is negative while the client has not read the last comment.
     const isRead = this.#isWaiting && this.#controller?.desiredSize === 0
-    if (!this.caller.isValid() || (!isRead && idleMs >= STALLED_MS)) this.end()
+    if (!this.caller.isValid()) this.end()
     else if (isRead && idleMs >= COMMENT_MS) this.#send(comment)
   }
 
@@ -125,7 +123,7 @@ class Stream {
     } catch { /* the client has closed it */ }
   }
 
-  #send (chunk: Uint8Array): void {
+  #send (chunk: Chunk): void {
     if (this.#ending.signal.aborted) return
     this.#sentAt = this.clock.now()
     this.#controller?.enqueue(chunk)

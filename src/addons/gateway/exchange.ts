@@ -1,6 +1,7 @@
 import type { Connection } from './connection.js'
+import type { Delivery } from './delivery.js'
 import type { Reply } from './reply.js'
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 
 /** The parts of a request that are cheap to get. For `node:http`, its `body` and `signal` would each cost more than a write. */
 export type RequestHead = Pick<Request, 'method' | 'url' | 'headers'>
@@ -11,6 +12,8 @@ export interface Exchange {
   readonly connection: Connection
   /** Node's own request, if the server has passed it on. */
   readonly incoming?: IncomingMessage | undefined
+  /** Node's own response, if the gateway is its only writer. */
+  readonly outgoing?: ServerResponse | undefined
   /** Returns a signal that aborts when the client has closed the connection. All requests of a connection may share it. */
   signal: () => AbortSignal
   /**
@@ -24,4 +27,5 @@ export interface Exchange {
 /** Returns whether a request changes nothing. */
 export const isRead = ({ method }: RequestHead): boolean => method === 'GET' || method === 'HEAD'
 
-export type Responder = (exchange: Exchange) => Reply | Promise<Reply>
+/** A responder that reads stored data must do that in `delivery.build`. */
+export type Responder = (exchange: Exchange, delivery: Delivery) => Reply | Promise<Reply>

@@ -25,6 +25,6 @@ export interface GatewayContext {
   readonly mesh: MeshView
   /** Returns the metrics of these namespaces and pools in Prometheus' text format. */
   readonly metrics: (isOpen: (namespace: string) => boolean, pools?: readonly PoolReading[]) => Promise<string>
-  /** The description of the API, as an OpenAPI document. */
-  readonly openapi: object
+  /** Logs an error that nobody expected. */
+  readonly report: (error: unknown) => void
 }

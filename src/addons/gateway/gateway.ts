@@ -20,9 +20,10 @@ import { resolveGatewayOptions } from './options.js'
 import { packageVersion } from './package-files.js'
 import { PoolTokens } from './pool-tokens.js'
 import { checkWriteWithoutEtag } from './preconditions.js'
-import { json, toResponse } from './reply.js'
+import { json, Reply, toResponse } from './reply.js'
 import { RequestServer } from './request-server.js'
 import { Routes } from './routes.js'
+import { SendBudget } from './send-budget.js'
 import { ServedNamespaces } from './served-namespaces.js'
 import { ServedPools } from './served-pools.js'
 import { SharedClients } from './shared-clients.js'
@@ -33,7 +34,6 @@ import type { GatewayNode } from './options.js'
 import type { GatewayOptions } from '../../api/api.js'
 import type { Health } from './health.js'
 import type { Exchange } from './exchange.js'
-import type { Reply } from './reply.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 /** The HTTP API and dashboard of a node, to mount in a server. */
@@ -64,14 +64,17 @@ export interface Gateway extends AsyncDisposable {
 export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway { return gatewayOfServer(node, options, () => false) }
 
 /** Like {@link gateway}. It refuses ordinary requests while `isCrowded` says that its server runs out of connections. */
-export function gatewayOfServer (node: GatewayNode, options: GatewayOptions | undefined, isCrowded: () => boolean): Gateway {
+export function gatewayOfServer (
+  node: GatewayNode, options: GatewayOptions | undefined, isCrowded: () => boolean, budget = new SendBudget(systemClock)
+): Gateway {
   const context = makeContext(node, options)
-  const routes = new Routes(report, context.options.limits.requests)
+  const routes = new Routes(report, context.options.limits.requests, budget)
   const requests = new RequestServer(context, isCrowded)
   for (const endpoint of endpoints) routes.add(endpoint.method, endpoint.path, requests.responderOf(endpoint))
   addSessions(routes, context, requests)
   addHealthChecks(routes, context)
-  routes.add('GET', '/openapi.json', () => json(context.openapi))
+  const openapi = Buffer.from(JSON.stringify(describeApi(endpoints, packageVersion())))
+  routes.add('GET', '/openapi.json', () => new Reply(200, { 'content-type': 'application/json' }, openapi))
   if (context.options.dashboard) for (const { path, respond } of dashboardFiles()) routes.add('GET', path, respond)
 
   const { proxies } = context.options
@@ -163,7 +166,7 @@ function makeContext (node: GatewayNode, given: GatewayOptions | undefined): Gat
     watches: new SharedWatches(clock, toChangeEvent),
     mesh: new MeshView(node, served, clock),
     metrics: prometheusMetrics(node.raft, served),
-    openapi: describeApi(endpoints, packageVersion())
+    report
   }
 }
 

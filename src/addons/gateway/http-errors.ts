@@ -87,6 +87,8 @@ function describeIssues ({ issues }: ZodError): string {
   }).join('; ')
 }
 
+export const clientGone = (): HttpError => new HttpError(400, 'AbortedError', 'The client has closed the connection')
+
 /** The client is gone and gets no response. But an unexpected error would be logged, and this one is not. */
 export function incompleteBody (reason: string): HttpError {
   return new HttpError(400, 'AbortedError', `The request ended before its body was complete: ${reason}`)

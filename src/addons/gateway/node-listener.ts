@@ -4,7 +4,7 @@ import { Socket } from 'node:net'
 import { getRequestListener } from '@hono/node-server'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import { describeConnection } from './connection.js'
-import { HttpError, incompleteBody } from './http-errors.js'
+import { clientGone, incompleteBody } from './http-errors.js'
 import { toResponse } from './reply.js'
 import { WebExchange } from './web-exchange.js'
 import type { Connection } from './connection.js'
@@ -34,7 +34,7 @@ export function nodeListener (
     const { incoming, outgoing } = bindings as HttpBindings
     const connection = describeConnection(incoming, proxies)
     if (!isUntouched(incoming)) return toResponse(await respond(new WebExchange(request, connection, incoming)))
-    return send(await respond(new NodeExchange(request, connection, incoming)), outgoing)
+    return send(await respond(new NodeExchange(request, connection, incoming, outgoing)), outgoing)
   }, { overrideGlobalObjects: false, hostname: DEFAULT_HOST })
   return (request, response) => { void listen(request, response) }
 }
@@ -57,7 +57,9 @@ function send (reply: Reply, outgoing: ServerResponse): Response {
 class NodeExchange implements Exchange {
   readonly #socket: Socket
 
-  constructor (readonly request: RequestHead, readonly connection: Connection, readonly incoming: IncomingMessage) {
+  constructor (
+    readonly request: RequestHead, readonly connection: Connection, readonly incoming: IncomingMessage, readonly outgoing: ServerResponse
+  ) {
     this.#socket = incoming.socket
   }
 
@@ -85,7 +87,7 @@ const signals = new WeakMap<Socket, AbortSignal>()
 
 function addSignal (socket: Socket): AbortSignal {
   const closing = new AbortController()
-  const abort = (): void => { closing.abort(new HttpError(400, 'AbortedError', 'The client has closed the connection')) }
+  const abort = (): void => { closing.abort(clientGone()) }
   // A client may send any number of requests without waiting for their responses.
   setMaxListeners(0, closing.signal)
   if (socket.destroyed) abort()

@@ -1,11 +1,17 @@
 export type ReplyHeaders = Record<Lowercase<string>, string>
 
+/** A part of a streamed body, which is never empty. A function encodes it, so that it needs no copy while it waits for room. */
+export type Chunk = Uint8Array | (() => Uint8Array)
+
+/** Whether a stream begins with pages of stored data, and whether the first page is in memory already. */
+export type Backlog = 'none' | 'unread' | 'loaded'
+
 /** The response to a request. It is much cheaper than the web's `Response`, which makes a stream for every body. */
 export class Reply {
   /** `headers` belong to this reply from now on, because the gateway adds to them. */
   constructor (
     readonly status: number, readonly headers: ReplyHeaders = {},
-    readonly body: string | Uint8Array | ReadableStream<Uint8Array> | null = null
+    readonly body: string | Uint8Array | ReadableStream<Chunk> | null = null, readonly backlog: Backlog = 'unread'
   ) {}
 }
 
@@ -16,7 +22,7 @@ export function json (value: unknown, status = 200, headers: ReplyHeaders = {}):
 
 export const noContent = (): Reply => new Reply(204)
 
-/** Drops the body of a reply. An event stream that nobody reads would keep its slot until it counts as stalled. */
+/** Drops the body of a reply. A stream that nobody reads would keep its slot or its client. */
 export function discard ({ body }: Reply): void { if (body instanceof ReadableStream) void body.cancel() }
 
 export function toResponse ({ status, headers, body }: Reply): Response {

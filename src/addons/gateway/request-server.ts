@@ -21,11 +21,12 @@ import { UrlParser } from './url-parser.js'
 import { whenCleanedUp } from '../../recipes/shared/clean-up.js'
 import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
 import type { Caller } from './callers.js'
-import type { Endpoint } from './endpoint.js'
+import type { Call, Endpoint } from './endpoint.js'
 import type { EventSource } from './event-stream.js'
 import type { Exchange, RequestHead, Responder } from './exchange.js'
 import type { GatewayContext } from './gateway-context.js'
 import type { NamespaceAccess } from './namespace-access.js'
+import type { Backlog } from './reply.js'
 import type { Client } from '../../api/api.js'
 import type { JsonShape } from '../../base/json-limits.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -119,7 +120,7 @@ export class RequestServer {
     const contents = [endpoint.answers[200]?.body].flat()
     const urls = new UrlParser(endpoint)
     const lane = this.#lanes[endpoint.lane ?? 'requests']
-    return async exchange => {
+    return async (exchange, delivery) => {
       const { request, connection } = exchange
       let running: Running | undefined
       let accepted: Accepted | undefined
@@ -134,9 +135,11 @@ export class RequestServer {
         if (caller.tenant !== undefined) lane.rates?.take(caller.tenant.namespace)
         if (endpoint.lane === undefined && this.isCrowded()) throw busy(CROWDED)
         lane.running.take(caller)
-        running = { exchange, caller, access: accepted?.access, bodyBytes: 0 }
-        const result = await this.#carryOut(endpoint, urls, running)
-        const reply = result instanceof Reply ? result : json(result)
+        const started = running = { exchange, caller, access: accepted?.access, bodyBytes: 0 }
+        const reply = await delivery.build(caller, async () => {
+          const result = await this.#carryOut(endpoint, urls, started)
+          return result instanceof Reply ? result : json(result)
+        })
         if (contents.length > 1) reply.headers['vary'] = 'Accept'
         return reply
       } catch (error) {
@@ -201,7 +204,7 @@ export class RequestServer {
     if (endpoint.scope === 'node') {
       if (endpoint.admin === true) await this.#checkAdmin(() => caller.isOperator, 'use the secret of the gateway')
       checkConditions(endpoint, request)
-      const stream = (source: EventSource): Reply => this.#stream(caller, source)
+      const stream: Call['stream'] = (source, backlog) => this.#stream(caller, source, backlog)
       const body = readsBody(endpoint, exchange) ? await this.#bodyOf(endpoint, running) : undefined
       if (!isRead(request) && this.pauses.isRecent) await checkStillConnected(exchange.signal())
       return await endpoint.handle({ caller, request, context, body, signal: exchange.signal(), params, query, stream })
@@ -215,8 +218,8 @@ export class RequestServer {
     const release = async (): Promise<void> => { await (shared === undefined ? this.#closeOwn(client) : shared.release()) }
     let isStreaming = false
     try {
-      const stream = (source: EventSource): Reply => {
-        const reply = this.#stream(caller, source, release)
+      const stream: Call['stream'] = (source, backlog) => {
+        const reply = this.#stream(caller, source, backlog, release)
         isStreaming = true
         return reply
       }
@@ -264,11 +267,11 @@ export class RequestServer {
   }
 
   /** `release`: called at the end of the stream. */
-  #stream (caller: Caller, source: EventSource, release?: () => Promise<void>): Reply {
+  #stream (caller: Caller, source: EventSource, backlog?: Backlog, release?: () => Promise<void>): Reply {
     return this.context.streams.respond(caller, signal => {
       signal.addEventListener('abort', () => { void release?.() }, { once: true })
       return source(signal)
-    })
+    }, backlog)
   }
 }
 

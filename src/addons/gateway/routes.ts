@@ -2,8 +2,8 @@ import { RegExpRouter } from 'hono/router/reg-exp-router'
 import { SmartRouter } from 'hono/router/smart-router'
 import { TrieRouter } from 'hono/router/trie-router'
 import { getPath } from 'hono/utils/url'
-import { isError } from '../../errors.js'
-import { errorResponse, HttpError } from './http-errors.js'
+import { Delivery, PAGE_BYTES } from './delivery.js'
+import { clientGone, errorResponse, HttpError } from './http-errors.js'
 import { isRead } from './exchange.js'
 import { lingering } from './linger.js'
 import { pipelineOf } from './pipeline.js'
@@ -13,44 +13,55 @@ import type { IncomingMessage } from 'node:http'
 import type { Method } from './endpoint.js'
 import type { Exchange, Responder } from './exchange.js'
 import type { Pipeline } from './pipeline.js'
+import type { RouteUse, SendBudget } from './send-budget.js'
 
 const METHODS: readonly Method[] = ['GET', 'PUT', 'POST', 'DELETE']
 /** A deeper path gets no link to the description of the API, because proxies refuse long headers. */
 const MAX_LINK_DEPTH = 32
 
+interface Route extends RouteUse { readonly responder: Responder }
+
+const routeOf = (responder: Responder): Route => ({ responder, held: 0, expected: PAGE_BYTES })
+
 /** The paths of a gateway. Passes each request to its responder, and adds what all responses have in common. */
 export class Routes {
-  readonly #router = new SmartRouter<Responder>({ routers: [new RegExpRouter(), new TrieRouter()] })
+  readonly #router = new SmartRouter<Route>({ routers: [new RegExpRouter(), new TrieRouter()] })
+  /** Counts the refusals of requests that reach no route. */
+  readonly #noRoute: RouteUse = { held: 0, expected: 0 }
 
   /**
    * @param report - gets errors that nobody expected
    * @param maxPipelined - maximum number of requests of one connection that wait for earlier ones
    */
-  constructor (private readonly report: (error: unknown) => void, private readonly maxPipelined: number) {}
+  constructor (
+    private readonly report: (error: unknown) => void, private readonly maxPipelined: number, private readonly budget: SendBudget
+  ) {}
 
   /** In `path`, `{name}` matches a segment, and `{key*}` also slashes and line breaks. */
   add (method: Method, path: string, responder: Responder): void {
     const pattern = path.replace(/\{(\w+)(\*?)\}/g, (_, name: string, rest: string) => rest === '*' ? `:${name}{[^]+}` : `:${name}`)
-    this.#router.add(method, pattern, responder)
+    this.#router.add(method, pattern, routeOf(responder))
   }
 
   readonly respond = async (exchange: Exchange): Promise<Reply> => {
     const { request } = exchange
     let reply: Reply
     let entered: Pipeline | undefined
+    let delivery: Delivery | undefined
     try {
       checkHead(exchange)
-      const responder = this.#find(exchange)
+      const route = this.#find(exchange)
+      delivery = new Delivery(this.budget, exchange, route)
       const pipeline = pipelineOf(exchange.incoming)
       const turn = pipeline?.enter(isRead(request), this.maxPipelined)
       entered = pipeline
       if (turn !== undefined) await turn
-      reply = await responder(exchange)
+      reply = await route.responder(exchange, delivery)
       if (reply.status === 200 && reply.headers['etag'] === undefined && isRead(request)) reply = judgeReadWithoutEtag(request, reply)
     } catch (error) {
-      // The reason of an aborted `Request` may be any value. Its client is gone.
-      if (!isError(error)) throw error
-      reply = errorResponse(error, this.report)
+      // The reason of an aborted `Request` may be any value, and is no fault of the gateway.
+      const { aborted, reason } = exchange.signal()
+      reply = errorResponse(aborted && error === reason ? clientGone() : error, this.report)
     } finally {
       entered?.leave()
     }
@@ -58,16 +69,17 @@ export class Routes {
     headers['x-content-type-options'] = 'nosniff'
     // Also for errors: a cache may keep a 404 that has no such header.
     headers['cache-control'] ??= 'no-store'
-    if (request.method !== 'HEAD') return lingering(reply, exchange)
+    delivery ??= new Delivery(this.budget, exchange, this.#noRoute)
+    if (request.method !== 'HEAD') return lingering(delivery.send(reply), exchange)
     discard(reply)
-    return new Reply(status, headers)
+    return delivery.send(new Reply(status, headers))
   }
 
   /** @throws HttpError if there is no such path, or if it has only other methods */
-  #find ({ request, incoming }: Exchange): Responder {
+  #find ({ request, incoming }: Exchange): Route {
     const path = getPath(request as Request)
     const folder = path === '/' ? folderWithoutSlash(incoming) : undefined
-    if (folder !== undefined) return () => new Reply(308, { location: folder })
+    if (folder !== undefined) return routeOf(() => new Reply(308, { location: folder }))
     const found = this.#match(request.method === 'HEAD' ? 'GET' : request.method, path)
     if (found !== undefined) return found
     const methods = METHODS.filter(method => this.#match(method, path) !== undefined)
@@ -76,7 +88,7 @@ export class Routes {
     throw new HttpError(405, 'NotFoundError', `This path has only the methods ${allow}`, { Allow: allow })
   }
 
-  #match (method: string, path: string): Responder | undefined { return this.#router.match(method, path)[0][0]?.[0] }
+  #match (method: string, path: string): Route | undefined { return this.#router.match(method, path)[0][0]?.[0] }
 }
 
 /** The link is relative, because a proxy or a framework may have removed a prefix from the path. */

@@ -1,6 +1,8 @@
 import { nextTurn } from '../../base/async/clock.js'
+import { SharedBudget } from '../../base/memory/shared-budget.js'
 import { encodeEvent, encodeProgress } from './event-stream.js'
 import type { ServerEvent } from './event-stream.js'
+import type { Chunk } from './reply.js'
 import type { SharedClient } from './shared-clients.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KeyRange, Watch, WatchEvent } from '../../api/api.js'
@@ -21,6 +23,8 @@ interface SharedEvent { readonly revision: number, readonly bytes: Uint8Array }
 /** A shared watch keeps this much for clients that are a little behind. */
 const MAX_EVENTS = 512
 const MAX_BYTES = 4 << 20
+/** All shared watches together keep this much, and each at least its newest event. */
+const MAX_ALL_BYTES = 32 << 20
 /** Number of clients that get an event in one turn of the event loop, so that the node can do other work in between. */
 const AT_ONCE = 64
 
@@ -30,6 +34,7 @@ const AT_ONCE = 64
  */
 export class SharedWatches {
   readonly #shared = new Map<string, SharedWatch>()
+  readonly #budget = new SharedBudget<SharedWatch>(MAX_ALL_BYTES, (shared, bytes) => { shared.trim(bytes) }, 'excess')
   /** For each client that reads from its own watch, a function that looks whether that has moved on. */
   readonly #catchingUp = new Set<() => void>()
 
@@ -44,7 +49,7 @@ export class SharedWatches {
    */
   async * follow (
     scope: WatchScope, revision: number, begin: (revision: number, signal: AbortSignal) => Promise<Watch>, signal: AbortSignal
-  ): AsyncGenerator<Uint8Array> {
+  ): AsyncGenerator<Chunk> {
     for (let position = revision; !signal.aborted;) {
       const shared = this.#join(scope, position)
       try {
@@ -62,7 +67,7 @@ export class SharedWatches {
       await using own = await begin(position, signal)
       const batch = await this.#nextProgress(own)
       position = own.revision
-      for (const changes of byRevision(batch)) yield encodeEvent(this.toEvent(changes))
+      for (const changes of byRevision(batch)) yield () => encodeEvent(this.toEvent(changes))
       if (batch.length === 0) yield encodeProgress(position - 1)
     }
   }
@@ -106,7 +111,7 @@ export class SharedWatches {
   }
 
   #start (name: string, { range, share }: WatchScope, position: number): SharedWatch {
-    const shared = new SharedWatch(this.clock, Promise.resolve(share()), range, position, this.toEvent, () => {
+    const shared = new SharedWatch(this.clock, Promise.resolve(share()), range, position, this.toEvent, this.#budget, () => {
       if (this.#shared.get(name) === shared) this.#shared.delete(name)
     })
     this.#shared.set(name, shared)
@@ -130,7 +135,8 @@ class SharedWatch {
 
   constructor (
     private readonly clock: Clock, private readonly use: Promise<SharedClient>, range: KeyRange, revision: number,
-    private readonly toEvent: (changes: readonly WatchEvent[]) => ServerEvent, private readonly onEnd: () => void
+    private readonly toEvent: (changes: readonly WatchEvent[]) => ServerEvent, private readonly budget: SharedBudget<SharedWatch>,
+    private readonly onEnd: () => void
   ) {
     this.#start = revision
     this.#end = revision
@@ -167,12 +173,23 @@ class SharedWatch {
     void this.#wake()
   }
 
+  /** Drops the oldest events beyond `bytes`. */
+  trim (bytes: number): void {
+    while (this.#events.length > MAX_EVENTS || (this.#bytes > bytes && this.#events.length > 1)) {
+      const oldest = this.#events.shift() as SharedEvent
+      this.#bytes -= oldest.bytes.byteLength
+      this.#start = oldest.revision + 1
+    }
+    if (!this.#isOver) this.budget.set(this, this.#bytes)
+  }
+
   leave (): void { if (--this.users === 0) this.close() }
 
   close (): void {
     if (this.#isOver) return
     this.#isOver = true
     this.onEnd()
+    this.budget.set(this, 0)
     void this.#watch?.return?.()
     void this.use.then(use => { use.release() }, () => { /* there is none to release */ })
     for (const wake of [...this.#waiting]) wake()
@@ -203,11 +220,7 @@ class SharedWatch {
     const event = { revision: changes[0]?.revision ?? this.#end, bytes: encodeEvent(this.toEvent(changes)) }
     this.#events.push(event)
     this.#bytes += event.bytes.byteLength
-    while (this.#events.length > MAX_EVENTS || (this.#bytes > MAX_BYTES && this.#events.length > 1)) {
-      const oldest = this.#events.shift() as SharedEvent
-      this.#bytes -= oldest.bytes.byteLength
-      this.#start = oldest.revision + 1
-    }
+    this.trim(MAX_BYTES)
   }
 
   async #wake (): Promise<void> {

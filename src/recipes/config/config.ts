@@ -101,6 +101,16 @@ export class Config {
   static { printAs(this, 'Config', [], ['project']) }
   static { traceCalls(this.prototype, { except: ['get'] }) }
 
+  /** @internal Like `list`, one page at a time. */
+  static async * pagesOf (
+    config: Config, { prefix = '', ...read }: { prefix?: string | undefined } & ReadOptions
+  ): AsyncGenerator<ConfigList & { more: boolean }> {
+    for await (const { rows, revision, more } of config.#context.pagesOf({ ...read, prefix: config.#heads(prefix) })) {
+      const jumps = await config.#jumpsFor(rows, read)
+      yield { entries: rows.flatMap(row => config.#entry(row, jumps) ?? []), revision, more }
+    }
+  }
+
   readonly project: string
   readonly #context: RecipeContext
   readonly #keys: ConfigKeys
@@ -160,12 +170,10 @@ export class Config {
 
   async list (options: { prefix?: string | undefined } & ReadOptions = {}): Promise<ConfigList> {
     checkObject(options, 'the options of list')
-    const { prefix = '', ...read } = options
     const entries: ConfigEntry[] = []
     let revision = 0
-    for await (const page of this.#context.pagesOf({ ...read, prefix: this.#heads(prefix) })) {
-      const jumps = await this.#jumpsFor(page.rows, read)
-      entries.push(...page.rows.flatMap(row => this.#entry(row, jumps) ?? []))
+    for await (const page of Config.pagesOf(this, options)) {
+      entries.push(...page.entries)
       revision = page.revision
     }
     return { entries, revision }

@@ -54,7 +54,7 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   /** Like `kv.watch`, but a client begins at the leader. Followers learn of a commit later, unless another write follows it. */
   readonly watchUrgently?: (options: WatchOptions) => Promise<Watch>
   /** Returns the pages of `kv.rows`, with their revisions. */
-  readonly pagesOf: (options: ScanOptions) => AsyncIterable<Pick<Page, 'rows' | 'revision'>>
+  readonly pagesOf: (options: ScanOptions) => AsyncIterable<Pick<Page, 'rows' | 'revision'> & { readonly more: boolean }>
   /**
    * Returns where the group's numbers have jumped, up to `revision` at least, or up to now if it has not reached that. Needs the right to
    * read `key`.

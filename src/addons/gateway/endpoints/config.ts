@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { ConflictError, NotFoundError } from '../../../errors.js'
+import { Config } from '../../../recipes/config/config.js'
 import { configKeys } from '../../../recipes/config/config-rows.js'
 import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
@@ -8,9 +9,10 @@ import {
 } from '../preconditions.js'
 import { bytesSchema, queryNumber, toBytesFields } from '../schemas.js'
 import { firstNames, moreNames, namesQuery } from '../first-names.js'
+import { jsonList } from '../json-list.js'
 import { json } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
-import type { Config, ConfigEntry } from '../../../recipes/config/config.js'
+import type { ConfigEntry } from '../../../recipes/config/config.js'
 
 const tag = 'Versioned configuration'
 const version = z.int().describe('Rises with each write of the key, and never repeats. It is also the ETag')
@@ -71,10 +73,12 @@ export const configEndpoints: readonly Endpoint[] = [
     summary: 'List the keys of a project with their values',
     query: z.strictObject({ prefix: z.string().optional() }),
     answers: { 200: { description: 'All keys', body: z.object({ entries: z.array(entry), revision: z.int() }) } },
-    handle: async ({ client, params, query, signal }) => {
-      const { entries, revision } = await client.config(params.text('project')).list({ ...query, signal })
-      return { entries: entries.map(toEntryJson), revision }
-    }
+    handle: async call => await jsonList(call, 'entries', async function * (client) {
+      const { params, query, signal } = call
+      for await (const { entries, revision, more } of Config.pagesOf(client.config(params.text('project')), { ...query, signal })) {
+        yield { items: entries.map(toEntryJson), more, fields: { revision } }
+      }
+    })
   }),
   namespaceEndpoint({
     method: 'GET',

@@ -3,8 +3,10 @@ import { ConflictError, NotFoundError } from '../../../errors.js'
 import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, durationSchema, optionalBytes, queryFlag, queryNumber, timeSchema, toBytesFields } from '../schemas.js'
+import { Cron } from '../../../recipes/cron/cron.js'
 import { jobKey } from '../../../recipes/cron/rows.js'
 import { checkExistence, failedExistence } from '../preconditions.js'
+import { jsonList } from '../json-list.js'
 import { json, noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Job, Run } from '../../../recipes/cron/types.js'
@@ -98,7 +100,9 @@ export const cronEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'List jobs',
     answers: { 200: { description: 'All jobs', body: z.object({ jobs: z.array(job) }) } },
-    handle: async ({ client, signal }) => ({ jobs: (await client.cron.list({ signal })).map(toJobJson) })
+    handle: async call => await jsonList(call, 'jobs', async function * (client) {
+      for await (const { jobs, more } of Cron.pagesOf(client.cron as Cron, call.signal)) yield { items: jobs.map(toJobJson), more }
+    })
   }),
   namespaceEndpoint({
     method: 'GET',

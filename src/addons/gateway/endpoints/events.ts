@@ -4,12 +4,14 @@ import { CompactedError } from '../../../errors.js'
 import { EventLog } from '../../../recipes/event-log/event-log.js'
 import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
+import { encodeEvent } from '../event-stream.js'
 import { bytesSchema, queryFlag, queryNumber, toBytesFields } from '../schemas.js'
 import { isOver, lastEventId, overAnswer, resumes, toCompactedEvent } from './watch.js'
 import { firstNames, moreNames, namesQuery } from '../first-names.js'
 import { noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
+import type { Chunk } from '../reply.js'
 import type { Listening } from '../../../recipes/event-log/event-log-listening.js'
 
 const tag = 'Events'
@@ -17,14 +19,14 @@ const log = z.string().default('events').describe('Name of the event log')
 const event = z.object({ index: z.int().describe('Events are ordered by it'), ...bytesSchema('event', 'The event') })
 const more = z.literal(true).optional().describe('Further events follow. A page of large events has fewer than limit')
 
-async function * eventsOf (heard: Listening, after: number): AsyncGenerator<ServerEvent> {
+async function * eventsOf (heard: Listening, after: number): AsyncGenerator<ServerEvent | Chunk> {
   try {
     // With an id, so that a client which loses its connection before the first event misses nothing either.
     yield { event: 'ready', id: after, data: { index: after } }
     for await (const message of heard) {
-      const event = toBytesFields('event', message.value)
-      if (message.kind === 'appended') yield { event: 'event', id: message.index, data: { index: message.index, ...event } }
-      else yield { event: 'live', data: event }
+      const index = message.kind === 'appended' ? message.index : undefined
+      const event = index === undefined ? 'live' : 'event'
+      yield () => encodeEvent({ event, id: index, data: { index, ...toBytesFields('event', message.value) } })
     }
   } catch (error) {
     if (!(error instanceof CompactedError)) throw error
@@ -87,14 +89,15 @@ export const eventEndpoints: readonly Endpoint[] = [
       const events = client.eventLog(query.log)
       if (accepts(request, 'text/event-stream')) {
         if (isOver(request)) return noContent()
-        const after = lastEventId(request) ?? query.after ?? await events.lastIndex({ signal })
+        const position = lastEventId(request) ?? query.after
+        const after = position ?? await events.lastIndex({ signal })
         // Before the response, so that missing rights become its status.
         const heard = await events.listen({ after })
         try {
           return stream(ending => {
             whenAborted(ending, () => { void heard.return() })
             return eventsOf(heard, after)
-          })
+          }, position === undefined ? 'none' : 'unread')
         } catch (error) {
           await heard.return()
           throw error

@@ -111,7 +111,7 @@ export const statusEndpoints: readonly Endpoint[] = [
         const snapshot = mesh.snapshot(isOpenTo(call), ns)
         return { ...snapshot, events: snapshot.events.filter(({ at }) => at >= since) }
       }
-      if (!accepts(call.request, 'application/json')) return call.stream(signal => snapshots(next, signal))
+      if (!accepts(call.request, 'application/json')) return call.stream(signal => snapshots(next, signal), 'none')
       const snapshot = next()
       return { ...snapshot, ...describeAccess(call, snapshot.namespaces) }
     }

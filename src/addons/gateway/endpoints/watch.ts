@@ -6,6 +6,7 @@ import { bytesSchema, checkOpenKey, optionalBytes, queryNumber, toBytesFields, t
 import { noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
+import type { Chunk } from '../reply.js'
 import type { Client, KeyRange, Watch, WatchEvent } from '../../../api/api.js'
 import type { RequestHead } from '../exchange.js'
 
@@ -32,7 +33,7 @@ export function toChangeEvent (changes: readonly WatchEvent[]): ServerEvent {
   return { event: 'change', id: revision, data: { revision, changes: changes.map(toChangeJson) } }
 }
 
-async function * changesOf (first: number, follow: () => AsyncIterable<Uint8Array>): AsyncGenerator<ServerEvent | Uint8Array> {
+async function * changesOf (first: number, follow: () => AsyncIterable<Chunk>): AsyncGenerator<ServerEvent | Chunk> {
   // Sent first, so that a client which loses its connection before the first change misses nothing either.
   yield { event: 'ready', id: first - 1, data: { revision: first - 1 } }
   try {
@@ -93,12 +94,14 @@ export const watchEndpoints: readonly Endpoint[] = [
         // A shared watch would wait for a revision that is ahead.
         const wanted = (revision ?? 1) - 1
         const reached = await reachedRevision(client, range, wanted, signal)
-        if (reached < wanted) return stream(() => refusalOf(aheadError(namespace, wanted + 1, reached)))
+        if (reached < wanted) return stream(() => refusalOf(aheadError(namespace, wanted + 1, reached)), 'none')
       }
       const begin = (revision: number | undefined, signal: AbortSignal): Promise<Watch> => client.watch({ ...range, revision, signal })
       await using watch = await begin(revision, signal)
       const first = watch.revision
-      return stream(signal => changesOf(first, () => watches.follow({ namespace, principal, range, share }, first, begin, signal)))
+      const scope = { namespace, principal, range, share }
+      const backlog = revision === undefined ? 'none' : 'unread'
+      return stream(signal => changesOf(first, () => watches.follow(scope, first, begin, signal)), backlog)
     }
   })
 ]
