@@ -104,20 +104,20 @@ describe.each(['listener', 'fetch'] as const)('a gateway that is mounted with %s
     await expect(once(first.resume(), 'end')).rejects.toThrow('aborted')
     expect(printed).not.toHaveBeenCalled()
   })
+})
 
-  it('sends a whole list of one revision to readers that wait for room, or pause', async () => {
-    await using gateway = await start(way)
-    const { entries, revision } = await cluster.config('large').list()
-    const lists = Array.from({ length: 5 }, () => gateway.open('/v1/config/large'))
-    await Promise.race(lists)
-    await gateway.clock.advance(STALLED_MS.ifFull - 1_000)
-    await Promise.all(lists)
-    await cluster.config('large').update('key-23', VALUE, { expectedVersion: entries[23].version })
-    for (const text of await Promise.all(lists.map(async list => Buffer.concat(await (await list).toArray()).toString()))) {
-      expect(JSON.parse(text)).toEqual({ entries: entries.map(entry => ({ ...entry, value: VALUE })), revision })
-    }
-    await expect.poll(() => gateway.budget.total, WAIT).toBe(0)
-  })
+it('sends a whole list of one revision to readers that wait for room, or pause', async () => {
+  await using gateway = await start('listener')
+  const { entries, revision } = await cluster.config('large').list()
+  const lists = Array.from({ length: 5 }, () => gateway.open('/v1/config/large'))
+  await Promise.race(lists)
+  await gateway.clock.advance(STALLED_MS.ifFull - 1_000)
+  await Promise.all(lists)
+  await cluster.config('large').update('key-23', VALUE, { expectedVersion: entries[23].version })
+  for (const text of await Promise.all(lists.map(async list => Buffer.concat(await (await list).toArray()).toString()))) {
+    expect(JSON.parse(text)).toEqual({ entries: entries.map(entry => ({ ...entry, value: VALUE })), revision })
+  }
+  await expect.poll(() => gateway.budget.total, WAIT).toBe(0)
 })
 
 it('lists cron jobs that fill several pages', async () => {

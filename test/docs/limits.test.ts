@@ -103,7 +103,7 @@ const forUsers: Rows = [
   ['requests at the same time', gateway.requests],
   ['open event streams', gateway.streams],
   ['bytes of responses', SEND_BYTES],
-  ['time in which a client reads nothing', STALLED_MS.always, STALLED_MS.ifFull],
+  ['time in which a client reads nothing', STALLED_MS.always / 1_000, STALLED_MS.ifFull / 1_000],
   ['requests, streams and bytes'],
   ['requests per second'],
   ['failed logins', gateway.failedLogins],
