@@ -18,8 +18,11 @@ const DECAY = 7 / 8
 
 /** A client that takes no slice for this long loses its connection, in ms. */
 export const STALLED_MS = { ifFull: 5_000, always: 60_000 } as const
-/** Reserved room is given back after this time without output, in ms. The response then waits for an event, a lock or a leader. */
-const RESERVED_MS = 100
+/**
+ * Reserved room is given back after this time without output, in ms, because the response waits for an event, a lock or a leader. While the
+ * process is busy, the response may only be waiting for the CPU.
+ */
+const RESERVED_MS = { idle: 100, always: 2_000 }
 /** A stream that has held room for this long queues again if others wait, in ms. By then, a stalled one has lost its connection. */
 const TURN_MS = 2 * STALLED_MS.ifFull
 
@@ -37,6 +40,8 @@ export class Delivery implements Holder {
   #unsent = 0
   #reservedAt = 0
   #changedAt = 0
+  /** `idleMs` of the budget at the last change. */
+  #idleBefore = 0
   #source: ReadableStreamDefaultReader<Chunk> | undefined
   #controller: ReadableStreamDefaultController<Uint8Array> | undefined
   #isOver = false
@@ -86,18 +91,18 @@ export class Delivery implements Holder {
   }
 
   check (): void {
-    const idleMs = this.#msSince(this.#changedAt)
+    const quietMs = this.#msSince(this.#changedAt)
     if (this.#unsent === 0) {
       if (this.#reserved > 0) {
-        if (idleMs >= RESERVED_MS) this.#hold(0, 0)
+        if (this.budget.idleMs - this.#idleBefore >= RESERVED_MS.idle || quietMs >= RESERVED_MS.always) this.#hold(0, 0)
       } else if (this.exchange.signal().aborted) this.budget.withdraw(this)
       return
     }
     const socket = this.#socket
-    const stalledMs = Math.min(idleMs, this.#msSince((socket && movedAt.get(socket)) ?? 0))
+    const stalledMs = Math.min(quietMs, this.#msSince((socket && movedAt.get(socket)) ?? 0))
     if (socket?.destroyed === true || stalledMs >= STALLED_MS[this.budget.mustGiveWay(this) ? 'ifFull' : 'always']) {
       this.#cutOff(new Error('The gateway has ended this response, because nobody has read it: read the body, or cancel it'))
-    } else if (this.#source !== undefined && this.#reserved === 0 && idleMs > TICK_MS) {
+    } else if (this.#source !== undefined && this.#reserved === 0 && quietMs > TICK_MS) {
       // The client is falling behind, so the source is about to read whole pages.
       this.#reservedAt = this.budget.ticks
       this.#hold(PAGE_BYTES, this.#unsent)
@@ -121,6 +126,7 @@ export class Delivery implements Holder {
     this.#reserved = reserved
     this.#unsent = unsent
     this.#changedAt = this.budget.ticks
+    this.#idleBefore = this.budget.idleMs
     this.budget.set(this, reserved + unsent)
   }
 
@@ -129,6 +135,7 @@ export class Delivery implements Holder {
     const take = (): void => {
       this.#reserved = bytes
       this.#reservedAt = this.#changedAt = this.budget.ticks
+      this.#idleBefore = this.budget.idleMs
     }
     this.#hold(0, 0)
     if (this.budget.hasRoom(this, bytes)) {

@@ -25,6 +25,8 @@ interface Waiter { readonly holder: Holder, readonly bytes: number, readonly wak
 /** Counts the bytes that the responses of a gateway hold. If there is no room for a response, the callers take turns by bytes. */
 export class SendBudget {
   ticks = 0
+  /** The part of all ticks in which the event loop had nothing to do, in ms. */
+  idleMs = 0
   #total = 0
   readonly #held = new Map<Holder, number>()
   readonly #heldByCaller = new Map<string, number>()
@@ -94,9 +96,13 @@ export class SendBudget {
   }
 
   #tickLater (): void {
-    this.#timer ??= this.clock.setTimer(TICK_MS, () => {
+    if (this.#timer !== undefined) return
+    const idleTime = (): number => this.clock.now() - (this.clock.busyMs?.() ?? 0)
+    const idleBefore = idleTime()
+    this.#timer = this.clock.setTimer(TICK_MS, () => {
       this.#timer = undefined
       this.ticks++
+      this.idleMs += Math.min(TICK_MS, idleTime() - idleBefore)
       for (const holder of [...this.#held.keys(), ...this.#waiters.keys()]) holder.check()
       for (const waiter of this.#waiters.values()) {
         if (!this.#isGuaranteed(waiter.holder)) continue

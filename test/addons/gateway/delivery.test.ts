@@ -105,6 +105,17 @@ describe('a large response', () => {
     await clock.advance(1_000)
     expect([build.mock.calls.length, budget.total, clock.pending]).toEqual([40, 0, 0])
   })
+
+  it('keeps its room for longer while the process is busy', async () => {
+    Object.assign(clock, { busyMs: () => clock.now() })
+    const build = vi.fn(async () => await new Promise<Reply>(() => {}))
+    serve('/poll', build)
+    for (let i = 0; i < 40; i++) void request('/poll')
+    await clock.advance(1_000)
+    expect(build).toHaveBeenCalledTimes(16)
+    await clock.advance(4_000)
+    expect(build).toHaveBeenCalledTimes(40)
+  })
 })
 
 describe('a full budget', () => {
