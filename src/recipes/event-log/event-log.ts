@@ -75,10 +75,17 @@ export class EventLog {
     return await log.#page(after, limit, signal)
   }
 
+  /** @internal Lets the events of a log share their bytes with other readers. The caller must not write into them. */
+  static withoutCopies (log: EventLog): EventLog {
+    log.#copiesValues = false
+    return log
+  }
+
   readonly name: string
   readonly #context: RecipeContext
   readonly #keys: EventLogKeys
   readonly #retention: Retention
+  #copiesValues = true
 
   constructor (context: RecipeContext, name: string, options: EventLogOptions = {}) {
     checkOptions(options, ['retain'], 'the options of an event log')
@@ -378,6 +385,6 @@ export class EventLog {
 
   #eventOf (row: Row): LogEvent[] {
     const index = indexOf(this.#keys, row)
-    return index === undefined ? [] : [{ index, value: new Uint8Array(row.value) }]
+    return index === undefined ? [] : [{ index, value: this.#copiesValues ? new Uint8Array(row.value) : row.value }]
   }
 }

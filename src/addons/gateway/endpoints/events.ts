@@ -86,7 +86,8 @@ export const eventEndpoints: readonly Endpoint[] = [
       ...overAnswer
     },
     handle: async ({ client, query, request, signal, stream }) => {
-      const events = client.eventLog(query.log)
+      // Otherwise each stream that waits for room would hold a copy of the newest event.
+      const events = EventLog.withoutCopies(client.eventLog(query.log))
       if (accepts(request, 'text/event-stream')) {
         if (isOver(request)) return noContent()
         const position = lastEventId(request) ?? query.after
