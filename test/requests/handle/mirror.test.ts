@@ -121,7 +121,7 @@ describe('a mirror', () => {
     // This ends the poll that was sent before.
     const revision = await set('f/other', '')
     await world.advance(100)
-    await world.run(reader.withMirrors(revision, {}))
+    await world.run(reader['withMirrors'](revision, {}))
     expect([...mirror.keys()]).toEqual(['f/other'])
   })
 
