@@ -5,7 +5,7 @@ import { allMembers, peerPart } from '../requests/protocol/group-view.js'
 import { atLeast, bestRole, decodePolicy, denyingRule, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
 import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
 import { RemoteClients } from './remote-clients.js'
-import { describeBypass, isLimited } from './role-bypass.js'
+import { describeBypass, describeOpenKeys, isLimited } from './role-bypass.js'
 import { prefixAround, recipeOf, ruleAdvice, scopeAdvice } from './scopes.js'
 import { expiryOf, principalOf } from './tokens.js'
 import { showKey } from '../api/validate.js'
@@ -115,13 +115,10 @@ export class Access {
   }
 
   /** With a key and an admission function, nothing but a rule for all keys keeps a client from writing outside of its scope. */
-  #describeOpenKeys ({ peer, role, prefix }: PolicyEdit): string | undefined {
+  #describeOpenKeys (edit: PolicyEdit): string | undefined {
     const { namespace, options: { keys, poolRights } } = this.ports
-    const givesScope = prefix.byteLength > 0 && (role === 'read' || role === 'write')
-    if (!givesScope || isToken(peer) || keys === undefined || poolRights !== undefined || this.isAllowList) return undefined
-    if (this.#policy?.roles.some(rule => rule.prefix === '' && (rule.peer === peer || rule.peer === EVERYBODY)) === true) return undefined
-    return `Every client with the key may write all keys of ${namespace}, so a role for some keys would leave the others open. ` +
-      "First say what clients may do with those: call cluster.setRole('*', 'none'), " + shell`or run "raftmesh role ${namespace} '*' none"`
+    const isOpen = keys !== undefined && poolRights === undefined && !this.isAllowList
+    return isOpen && this.#policy !== undefined ? describeOpenKeys(namespace, this.#policy, edit) : undefined
   }
 
   update (configuration: Configuration): void {

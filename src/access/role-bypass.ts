@@ -1,5 +1,8 @@
 import { warnOnce } from '../base/warn.js'
-import { isToken } from './policy.js'
+import { shell } from '../base/shell.js'
+import { PolicyOp } from '../wire/index.js'
+import { EVERYBODY, isRole, isToken, setRole } from './policy.js'
+import type { Policy, RoleRule } from './policy.js'
 import type { PolicyEdit } from './policy-edits.js'
 
 /** How a peer could get around a limited role. */
@@ -25,6 +28,25 @@ export function describeBypass (namespace: string, edit: PolicyEdit, { admitsAll
   return `Roles limit only clients, and ${namespace} has no allow-list. So a peer with a limited role can ` +
     'join it as a member, and then read and write everything. Start the members with admission or --admission "allow-list", ' +
     'which needs a key or a list of founders, and do not authorize that peer'
+}
+
+/** Returns the rules that give a peer some keys, while no rule says what it may do with the others. */
+function uncoveredScopes ({ roles }: Policy): RoleRule[] {
+  const covered = new Set(roles.filter(({ prefix }) => prefix === '').map(({ peer }) => peer))
+  return covered.has(EVERYBODY) ? [] : roles.filter(({ peer, role }) => role !== 'none' && !isToken(peer) && !covered.has(peer))
+}
+
+/** For a namespace in which clients without a rule may write: says which scope an edit would leave without effect, and what to do. */
+export function describeOpenKeys (namespace: string, policy: Policy, { op, peer, prefix, role }: PolicyEdit): string | undefined {
+  if (op !== PolicyOp.SET_ROLE) return undefined
+  const before = new Set(uncoveredScopes(policy))
+  const rule = uncoveredScopes(setRole(policy, peer, prefix, isRole(role) ? role : undefined)).find(each => !before.has(each))
+  if (rule === undefined) return undefined
+  const advice = role === ''
+    ? 'Delete that role first'
+    : "First say what clients may do with those: call cluster.setRole('*', 'none'), " + shell`or run "raftmesh role ${namespace} '*' none"`
+  return `Without a rule, a client with the key may write all keys of ${namespace}. ` +
+    `So the role of ${rule.peer} for some keys would leave the others open. ${advice}`
 }
 
 /** Warns of a stored role that its peer can get around. */

@@ -63,6 +63,20 @@ describe('access', () => {
     give([], 'none')
   })
 
+  it('refuses to delete the last rule for all keys beside a role with a scope', () => {
+    const scoped = setRole(setRole(emptyPolicy, '*', bytes(''), 'none'), 'guest', bytes('public/'), 'read')
+    const remove = (policy: Policy, peer: string, prefix: string): void => {
+      const configuration = { voters: ['self.1'], outgoing: [], learners: [], learnersNext: [], policy: encodePolicy(policy) }
+      new Access({ namespace: '/raft/t', self: 'self', options: { admission: () => false, keys: {} as never }, clock, log: () => {} })
+        .checkRoleHolds(configuration, { op: PolicyOp.SET_ROLE, peer, prefix: bytes(prefix), role: '' })
+    }
+    expect(() => { remove(scoped, '*', '') }).toThrow('Delete that role first')
+    remove(scoped, 'guest', 'public/')
+    remove(setRole(scoped, 'guest', bytes(''), 'none'), '*', '')
+    // An earlier release may have stored several.
+    remove(setRole(setRole(scoped, '*', bytes(''), undefined), 'other', bytes('x'), 'read'), 'other', 'x')
+  })
+
   it('is complete for members and this node, and lets others write, by default', () => {
     const a = access()
     for (const peer of ['member', 'self']) a.checkAdmin(peer, 'change the members')
