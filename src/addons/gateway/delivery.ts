@@ -16,15 +16,18 @@ const SLICE_BYTES = 64 << 10
 /** Each smaller response lowers the expected size of a route by this factor. */
 const DECAY = 7 / 8
 
-/** A client that takes no slice for this long loses its connection, in ms. */
-export const STALLED_MS = { ifFull: 5_000, always: 60_000 } as const
+/**
+ * A client that takes no slice for this long loses its connection, in ms. On a fast link, the kernel takes the next one only when the
+ * client has read over a megabyte, so a shorter time would cut off those that read steadily.
+ */
+export const STALLED_MS = { ifFull: 15_000, always: 60_000 } as const
 /**
  * Reserved room is given back after this time without output, in ms, because the response waits for an event, a lock or a leader. While the
  * process is busy, the response may only be waiting for the CPU.
  */
 const RESERVED_MS = { idle: 100, always: 2_000 }
 /** A stream that has held room for this long queues again if others wait, in ms. By then, a stalled one has lost its connection. */
-const TURN_MS = 2 * STALLED_MS.ifFull
+const TURN_MS = STALLED_MS.ifFull + 5_000
 
 const NOTHING = new Uint8Array(0)
 

@@ -133,7 +133,7 @@ describe('a full budget', () => {
   it('gives slow readers everything', async () => {
     serve('/large', () => new Reply(200, {}, page))
     const lengths = Promise.all(many(20, () => read(request('/large'), STALLED_MS.ifFull - 1_000)))
-    await clock.advance(200_000)
+    await clock.advance(40 * STALLED_MS.ifFull)
     expect(await lengths).toEqual(many(20, () => PAGE_BYTES))
   })
 
@@ -146,7 +146,7 @@ describe('a full budget', () => {
     for (let i = 0; i < 40; i++) void read(request('/stream'), 1_000)
     await clock.advance(5_000)
     expect(started.size).toBeLessThanOrEqual(16)
-    await clock.advance(30_000)
+    await clock.advance(4 * STALLED_MS.ifFull)
     expect(started.size).toBe(40)
   })
 
