@@ -5,7 +5,6 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { cpus, platform, release } from 'node:os'
 import { join, relative } from 'node:path'
-import { backlogsTable, measureBacklogs } from './scenarios/backlogs.js'
 import { Bench, TIMEOUTS } from './scenarios/bench.js'
 import { compareCallers } from './scenarios/callers.js'
 import { callersReport } from './scenarios/callers-report.js'
@@ -33,6 +32,7 @@ import { measureRanges, rangesTable } from './scenarios/ranges.js'
 import { compareLocks, compareQueues, recipeTable } from './scenarios/recipes.js'
 import { compareRoundTrips, ROUND_TRIP_MS, roundTripsTable } from './scenarios/round-trips.js'
 import { failoverTable, loadTable, systemsTable, usageTable } from './support/report.js'
+import { measureScale, scaleTable } from './scenarios/scale.js'
 import { measureSizes, sizesTable } from './scenarios/sizes.js'
 import { sourcePath } from './support/source-path.js'
 import { WRITE_CONCURRENCY } from './scenarios/write-load.js'
@@ -92,8 +92,8 @@ async function run (options: BenchOptions): Promise<void> {
   if (growth !== undefined) console.log(`\nGrowing groups of three voters, ${setting}, fsync on\n\n${growthReport(growth, options.valueBytes)}`)
   const ranges = options.parts.includes('ranges') ? await measureRanges(options, say) : []
   if (ranges.length > 0) console.log(`\nRanges, on a group of one member, ${key}\n\n${rangesTable(ranges)}`)
-  const backlogs = options.parts.includes('backlogs') ? await measureBacklogs(options, say) : []
-  if (backlogs.length > 0) console.log(`\nCPU time for each unit of a step, on a group of one member, ${key}\n\n${backlogsTable(backlogs)}`)
+  const scale = options.parts.includes('scale') ? await measureScale(options, say) : []
+  if (scale.length > 0) console.log(`\nCPU time for each unit of a step, on a group of one member, ${key}\n\n${scaleTable(scale)}`)
   const endurance = options.parts.includes('endurance') ? await measureEndurance(options, say) : undefined
   if (endurance !== undefined) console.log(`\n${writing}\n\n${enduranceTable(endurance)}`)
   const locks = options.parts.includes('locks') ? await compareLocks(options, say) : []
@@ -139,7 +139,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    growth, cold, distance, roundTrips, overload, hosted, calls, mesh, foundings, idle, neighbours, backlogs
+    growth, cold, distance, roundTrips, overload, hosted, calls, mesh, foundings, idle, neighbours, scale
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

@@ -37,7 +37,7 @@ export interface BenchOptions {
   readonly rounds: number
   readonly concurrency: readonly number[]
   readonly parts: readonly Part[]
-  /** Selects rows of the parts `callers`, `locks`, `queues`, `hosted`, `idle`, `backlogs` and `calls` by their names. */
+  /** Selects rows of the parts `callers`, `locks`, `queues`, `hosted`, `idle`, `scale` and `calls` by their names. */
   readonly loads: RegExp
   readonly peers: readonly PeerName[]
   /** Also measure the handle of the leader's own process. */
@@ -78,7 +78,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'round-trips', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle', 'neighbours', 'backlogs'
+  'distance', 'round-trips', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle', 'neighbours', 'scale'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover', 'round-trips']
@@ -105,7 +105,7 @@ export const help = `npm run bench [-- OPTIONS]
                         planner     the planner of pools alone, with 1,000 nodes and a million namespaces
                         sizes       many keys, large values, five members
                         growth      new members, a backup and a restart after many orders and with many values, against etcd
-                        backlogs    cost of a long log, of many waiting items and of many keys that expire, at two sizes
+                        scale       CPU time and memory of the calls and routes, at a usual size and at ten times that size
                         ranges      scans, queues and locks
                         endurance   long load
                         locks       against etcd
@@ -150,7 +150,7 @@ export const help = `npm run bench [-- OPTIONS]
   --pushes            for --only overload: raftmesh gets pushes to a queue instead of writes of keys
   --value BYTES       size of a value (default 256)
   --keys N            number of different keys (default 10000)
-  --many-keys N       largest number of keys for --only sizes, and of events for backlogs (default 1000000)
+  --many-keys N       largest number of keys for --only sizes, and of events for scale (default 1000000)
   --minutes N         length of the load for --only endurance (default 60), and of the ordinary application of --only hosted (default 3)
   --tuned             run the nodes with the settings for V8 and glibc of examples/deploy/Containerfile
   --profile           write CPU profiles of raftmesh's leader, a follower and the load process to bench/results, and print a summary.
