@@ -26,11 +26,11 @@ const keys: Story = ({ cluster, size, value, directory, encryptionKey }) => {
     rows: async () => await drain(cluster.rows({ prefix })),
     'rows in reverse, with ttls': async () => await drain(cluster.rows({ prefix, reverse: true, ttls: true })),
     mirror: once(size, async () => { mirror = await cluster.mirror({ prefix }) }),
-    'set a new key, and read the first of a mirror': calls(async n => {
+    'set a new key, and read the mirror': once(20 * size, calls(async n => {
       await cluster.set(`${any(n)}/new`, value())
       await cluster.barrier()
-      mirror.keys().next()
-    }, CALLS, 1),
+      return mirror.values().toArray()
+    }, 20, 1)),
     'close the mirror, and set a quota': once(size, async () => {
       await mirror.close()
       await cluster.setQuota({ keys: 10 * size })

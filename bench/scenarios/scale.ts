@@ -10,6 +10,7 @@ import { KEYS } from '../scale/keys.js'
 import { LOCKS } from '../scale/locks.js'
 import { QUEUES } from '../scale/queues.js'
 import { RECIPES } from '../scale/recipes.js'
+import { ROUTES } from '../scale/routes.js'
 import { BATCH } from '../scale/story.js'
 import { keyOption } from '../support/key-option.js'
 import { randomValue } from '../support/random-value.js'
@@ -20,7 +21,7 @@ import type { BenchOptions } from '../support/options.js'
 interface Cost { readonly units: number, readonly cpuUs: number, readonly heapBytes: number, readonly bufferBytes: number }
 export interface ScaleResult { readonly step: string, readonly small: Cost, readonly large: Cost }
 
-const STORIES = { ...BACKLOGS, ...KEYS, ...LOCKS, ...QUEUES, ...RECIPES }
+const STORIES = { ...BACKLOGS, ...KEYS, ...LOCKS, ...QUEUES, ...RECIPES, ...ROUTES }
 const LOOK_MS = 100
 
 async function costOf (step: Step): Promise<Cost> {
