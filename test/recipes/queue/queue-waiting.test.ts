@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { WATCH_AFTER_MS } from '../../../src/recipes/queue/queue-waiting.js'
 import { World } from '../support/world.js'
 import type { Queue } from '../../../src/recipes/queue/queue.js'
@@ -63,6 +63,20 @@ describe('idle workers', () => {
     expect(client.sent.get('changes')).toBeLessThan(20)
     await world.run(q.pushMany(Array.from({ length: 40 }, () => ({ value: 'x' }))))
     expect((await world.run(pops)).flat()).toHaveLength(40)
+  })
+
+  it('do not each read all changes since they began to wait', async () => {
+    const client = world.client()
+    const pops = Promise.all(Array.from({ length: 80 }, () => client.queue('q').pop({ wait: Infinity, visibility: '1h' })))
+    await world.advance(2 * WATCH_AFTER_MS)
+    const answers = vi.spyOn(world.group, 'answer')
+    for (let i = 0; i < 80; i++) {
+      await world.run(q.push('x'))
+      await world.advance(50)
+    }
+    await world.run(pops)
+    const changes = answers.mock.settledResults.flatMap(({ value }) => (value as { changes?: unknown[] }).changes ?? [])
+    expect(changes.length).toBeLessThan(10 * 80)
   })
 
   it.each(['pause', 'concurrency'])('that watch the queue send no take which its %s would refuse, and one when it allows that', async limit => {
