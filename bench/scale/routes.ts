@@ -13,12 +13,12 @@ interface Reply { id: number, lease: number, token: number, items: Array<{ seque
 type Body = (n: number) => unknown
 
 /** Starts a gateway with the first request, and returns ways to make steps of its routes. */
-function gatewayOf ({ node, stack }: Stage) {
+function gatewayOf ({ node, cluster, stack }: Stage) {
   const secret = randomUUID()
   let url: Promise<string> | undefined
   const open = async (route: string, body?: unknown, accept = '*/*'): Promise<Response> => {
     const [method, path] = route.split(' ')
-    url ??= serveHttp(node, { secret, admin: true }).then(server => stack.use(server).url)
+    url ??= serveHttp(node, { secret, admin: true, namespaces: [cluster.namespace] }).then(server => stack.use(server).url)
     const response = await fetch(await url + path, { method, headers: { authorization: `Bearer ${secret}`, accept }, body: JSON.stringify(body) })
     if (!response.ok) throw new Error(`${route} has failed with ${response.status}: ${await response.text()}`)
     return response
