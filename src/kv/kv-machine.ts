@@ -24,8 +24,9 @@ import { HISTORY_BATCH_BYTES } from './kv-budgets.js'
 import { KvObservers } from './kv-observers.js'
 import { Generations } from './store/generations.js'
 import { pendingChunks, readPendingChunks, readStoredChunks } from './store/read-history.js'
-import { PageBuilder, readNames, readRange } from './store/read-rows.js'
+import { firstCells, PageBuilder, readNames } from './store/read-rows.js'
 import { KvTables } from './store/kv-tables.js'
+import { EmptyRanges } from './rows/empty-ranges.js'
 import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
 import { OpenViews, PastRows } from './rows/past-rows.js'
@@ -125,6 +126,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #leases = new LeaseTable()
   #rows = new RowCache()
   readonly #names = new NameIndex()
+  readonly #emptyRanges = new EmptyRanges()
   readonly #bounds = new StoredBounds((span, found) => { this.#lookUpLast(span, found) }, new StoredFilter({
     count: () => this.#tally.count,
     scan: (span, visit, onComplete) => { this.#inBackground(this.#visitStored(span, visit, onComplete)) }
@@ -453,6 +455,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const exists = !isDeleted(cell)
     if (exists || existed) this.#fingerprint?.add(keyHash, cell)
     if (exists !== existed) this.#names.changed(name, exists)
+    if (exists) this.#emptyRanges.written(name)
     // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
     if (!exists && this.#isUnstored(name, cell)) this.#buffer.newest.forget(name)
     else this.#buffer.newest.set(name, cell)
@@ -731,7 +734,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   async #loadRange (request: RangeRequest, share: Share): Promise<NamedCell[]> {
-    return await readRange(this.#tables, this.#layers, request, share)
+    const layers = this.#layers
+    const read = (from: Uint8Array): AsyncIterable<NamedCell[]> =>
+      this.#tables.scan(layers, { ...request, from, limit: request.atLeast, share })
+    return await firstCells(this.#emptyRanges.scan(request, layers, read), request.atLeast)
   }
 
   /** Only while a run waits for it, so that no command changes the region meanwhile. */
@@ -755,7 +761,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       return page.finish(revision)
     }
     const layers = [...this.#layers, ...past]
-    for await (const cells of this.#tables.scan(layers, { table: 'row', ...skips === undefined && { limit: limit + 1 }, ...span, share })) {
+    const scan = { table: 'row', ...skips === undefined && { limit: limit + 1 }, ...span, share } as const
+    const read = (from: Uint8Array): AsyncIterable<NamedCell[]> => this.#tables.scan(layers, { ...scan, from })
+    for await (const cells of past.length > 0 || span.reverse === true ? read(span.from) : this.#emptyRanges.scan(scan, layers, read)) {
       for (let i = 0; i < cells.length; i++) {
         // Each check may read from the disk.
         if (skips !== undefined && mayPauseAt(i) && share.isOver) await share.turn()
@@ -769,6 +777,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#isCold = true
     this.#rows.clear()
     this.#names.clear()
+    this.#emptyRanges.clear()
     this.#bounds.clear()
     this.#history.clearWindow()
     this.#tables.dropCache()
@@ -777,7 +786,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   #reportCaches (): void {
-    const bytes = this.#rows.bytes + this.#names.bytes + this.#bounds.bytes + this.#history.windowBytes
+    const bytes = this.#rows.bytes + this.#names.bytes + this.#emptyRanges.bytes + this.#bounds.bytes + this.#history.windowBytes
     this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : bytes)
   }
 
@@ -934,6 +943,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#tables = tables
         this.#rows = new RowCache()
         this.#names.clear()
+        this.#emptyRanges.clear()
         this.#bounds.clear()
         this.#applied = meta.index
         this.#revision = restored.revision

@@ -2,7 +2,7 @@ import { rowWithoutValue } from './kv-tables.js'
 import type { Share } from '../../scheduling/scheduler.js'
 import type { KvTables } from './kv-tables.js'
 import type { KvRow } from '../commands/kv-types.js'
-import type { RangeRequest } from '../rows/buffered-view.js'
+import type { Pages } from '../rows/empty-ranges.js'
 import type { Region } from '../rows/name-index.js'
 import type { NamedCell, Overlay } from '../rows/overlay.js'
 import type { RowsPage } from '../../machine/types.js'
@@ -34,11 +34,11 @@ export class PageBuilder {
   finish (revision: number): RowsPage { return { rows: this.#rows, more: this.#more, revision } }
 }
 
-/** Reads the first `atLeast` cells of a range, or all if it has fewer. */
-export async function readRange (tables: KvTables, layers: readonly Overlay[], request: RangeRequest, share: Share): Promise<NamedCell[]> {
+/** Reads the first `count` cells of a scan, or all if it has fewer. */
+export async function firstCells (pages: Pages, count: number): Promise<NamedCell[]> {
   const cells: NamedCell[] = []
-  for await (const page of tables.scan(layers, { ...request, limit: request.atLeast, share })) {
-    for (const cell of page) if (cells.push(cell) >= request.atLeast) return cells
+  for await (const page of pages) {
+    for (const cell of page) if (cells.push(cell) >= count) return cells
   }
   return cells
 }
