@@ -42,8 +42,11 @@ const keys: Story = ({ cluster, size, value, directory, encryptionKey }) => {
     backup: once(size, async () => await drain(cluster.backup())),
     'backup and restore': once(size, async () =>
       await restoreGroup(cluster.backup(), { dataDir: join(directory, 'restored'), namespace: cluster.namespace, ...keyOption(encryptionKey) })),
-    'deleteRange of the first ten': calls(async () => await cluster.deleteRange({ prefix, limit: 10 }), CALLS / 2, 1),
-    deleteRange: async () => (await cluster.deleteRange({ prefix })).deleted,
+    'scan and deleteRange of the first thousand': async () => {
+      let deleted = 0
+      while ((await cluster.scan({ prefix, limit: 1_000 })).rows.length > 0) deleted += (await cluster.deleteRange({ prefix, limit: 1_000 })).deleted
+      return deleted
+    },
     'scan afterwards': calls(async () => await cluster.scan({ prefix, limit: 10 })),
     compact: once(size, async () => await cluster.compact((await cluster.set('last', value())).revision))
   }
@@ -115,7 +118,7 @@ const values: Story = ({ cluster, size, value }) => {
 }
 
 export const KEYS: Stories = {
-  'many keys': [keys, 1 / 10],
+  'many keys': [keys, 1 / 20],
   'operations of one command': [commands, 1 / 100],
   'elements of a JSON value': [json, 1 / 50],
   'watches, mirrors and listeners': [readers, 1 / 1_000],

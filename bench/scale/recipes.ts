@@ -1,7 +1,9 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { generateEncryptionKey } from '../../src/index.js'
 import { CALLS, calls, drain, nameOf, once } from './story.js'
 import type { Stories, Story } from './story.js'
+import type { Cluster } from '../../src/index.js'
 
 const JOB = { schedule: '0 0 1 1 *', delivery: 'at-least-once' } as const
 
@@ -66,26 +68,31 @@ const logs: Story = ({ cluster, size, value }) => {
   }
 }
 
-const roles: Story = ({ cluster, size, value }) => {
+const roles: Story = ({ node, size, value, encryptionKey = generateEncryptionKey() }) => {
   const peers: string[] = []
+  let cluster: Cluster
   return {
+    join: once(1, async () => {
+      cluster = await node.join('/raft/roles', { bootstrap: { mode: 'force' }, encryptionKey, admission: 'allow-list' })
+      await cluster.ready()
+    }),
     setRole: calls(async n => {
       peers[n] = peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
       await cluster.setRole(peers[n], 'read', { prefix: 'a' })
-    }, size / 2, 1),
-    authorize: calls(async n => await cluster.authorize(peers[n]), size / 2, 1),
+    }, size, 1),
+    authorize: calls(async n => await cluster.authorize(peers[n]), size / 4, 1),
     set: calls(async n => await cluster.set(nameOf(n), value())),
     stats: calls(() => cluster.stats()),
     policy: once(CALLS * size, calls(() => cluster.policy())),
-    deauthorize: calls(async n => await cluster.deauthorize(peers[n]), size / 2, 1)
+    deauthorize: calls(async n => await cluster.deauthorize(peers[n]), size / 4, 1)
   }
 }
 
 export const RECIPES: Stories = {
   'many cron jobs': [jobs, 1 / 500],
-  'runs of a cron job': [runs, 1 / 1_000],
+  'runs of a cron job': [runs, 1 / 2_500],
   'keys of a configuration': [settings, 1 / 100],
   'versions of a configuration': [versions, 1 / 1_000],
   'many logs, and a full one': [logs, 1 / 100],
-  roles: [roles, 1 / 1_000]
+  roles: [roles, 1 / 2_500]
 }
