@@ -72,11 +72,11 @@ const waiters: Story = ({ cluster, size, value }) => {
       await barrier.hold()
       await Promise.all([together(async () => await barrier.wait())(), cluster.barrier().then(async () => await barrier.release())])
     }),
-    'enter and leave a double barrier': together(async () => {
-      const double = cluster.doubleBarrier('double', size)
+    'enter and leave a double barrier': calls(async () => {
+      const double = cluster.doubleBarrier('double', size / 4)
       await double.enter({ ttl })
       await double.leave()
-    })
+    }, size / 4, size / 4)
   }
 }
 

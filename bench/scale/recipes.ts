@@ -68,6 +68,8 @@ const logs: Story = ({ cluster, size, value }) => {
   }
 }
 
+const newPeer = async (): Promise<string> => peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
+
 const roles: Story = ({ node, size, value, encryptionKey = generateEncryptionKey() }) => {
   const peers: string[] = []
   let cluster: Cluster
@@ -76,11 +78,8 @@ const roles: Story = ({ node, size, value, encryptionKey = generateEncryptionKey
       cluster = await node.join('/raft/roles', { bootstrap: { mode: 'force' }, encryptionKey, admission: 'allow-list' })
       await cluster.ready()
     }),
-    setRole: calls(async n => {
-      peers[n] = peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
-      await cluster.setRole(peers[n], 'read', { prefix: 'a' })
-    }, size, 1),
-    authorize: calls(async n => await cluster.authorize(peers[n]), size / 4, 1),
+    setRole: calls(async n => await cluster.setRole(await newPeer(), 'read', { prefix: `${n}/` }), size, 1),
+    authorize: calls(async n => await cluster.authorize(peers[n] = await newPeer()), size / 4, 1),
     set: calls(async n => await cluster.set(nameOf(n), value())),
     stats: calls(() => cluster.stats()),
     policy: once(CALLS * size, calls(() => cluster.policy())),

@@ -35,12 +35,14 @@ function gatewayOf ({ node, cluster, stack }: Stage) {
     })),
     /** A step of one request, which handles `units` things. */
     all: (units: number, route: string, body?: unknown) => ({ [route]: once(units, async () => { await read(route, body) }) }),
-    /** A step that reads `units` events of a stream. */
-    stream: (units: number, route: string) => ({
+    /** A step that reads `units` changes or events of a stream. Each has the `field` once. */
+    stream: (units: number, route: string, field: string) => ({
       [`${route}, as a stream`]: async () => {
-        let count = 0
+        let [count, rest] = [0, '']
         for await (const chunk of (await open(route, undefined, 'text/event-stream')).body ?? []) {
-          count += Buffer.from(chunk).toString().split('\ndata:').length - 1
+          const parts = (rest + Buffer.from(chunk).toString()).split(`"${field}":`)
+          count += parts.length - 1
+          rest = parts[parts.length - 1]
           if (count >= units) break
         }
         return count
@@ -60,11 +62,11 @@ const data: Story = stage => {
       return size
     },
     ...all(size, 'POST /v1/txn', { then: Array.from({ length: size }, (_, n) => ({ type: 'set', key: `key/${nameOf(n)}`, value: text() })) }),
-    ...all(size, `GET /v1/kv?prefix=key/&limit=${size}`),
-    ...stream(size, 'GET /v1/watch?prefix=key/&revision=1'),
+    ...all(size, 'GET /v1/kv?prefix=key/&limit=10000'),
+    ...stream(size, 'GET /v1/watch?prefix=key/&revision=1', 'key'),
     ...all(size, 'GET /v1/config/app'),
-    ...all(size, `GET /v1/events?limit=${size}`),
-    ...stream(size, 'GET /v1/events?after=0'),
+    ...all(size, 'GET /v1/events?limit=10000'),
+    ...stream(size, 'GET /v1/events?after=0', 'index'),
     ...each(
       'GET /v1/kv/key/{name}', ['PUT /v1/kv/key/{name}', text], 'POST /v1/kv/counter?increment=1', 'DELETE /v1/kv/key/{name}',
       'GET /v1/kv?limit=10', 'GET /v1/config/app/{name}', 'DELETE /v1/config/app/{name}', ['PUT /v1/config/app/{name}', text],
@@ -110,13 +112,13 @@ const names: Story = stage => {
   const { cluster, size, value } = stage
   const { each, all, send, read } = gatewayOf(stage)
   const [leases, tokens]: number[][] = [[], []]
-  /** Lists have 200 names, so the smaller size must fill them too. */
+  /** A list has at most 200 names. */
   const page = (route: string): Record<string, Step> => ({ [route]: calls(async () => { await read(route) }, 3, 1) })
   return {
     fill: calls(async n => await Promise.all([
       cluster.queue(nameOf(n)).push(value()), cluster.lock(`held/${n}`, { ttl: HOUR }), cluster.cron.add({ name: nameOf(n), ...JOB }),
       cluster.config(nameOf(n)).create('key', value()), cluster.eventLog(nameOf(n)).append(value())
-    ]), size),
+    ]), size, 8),
     ...Object.assign({}, ...['queues', 'locks', 'config', 'logs', 'status', 'mesh', 'members'].map(list => page(`GET /v1/${list}`))),
     ...page('GET /metrics'),
     ...all(size, 'GET /v1/cron'),
@@ -137,5 +139,5 @@ const names: Story = stage => {
 export const ROUTES: Stories = {
   'routes of keys, configurations and events': [data, 1 / 100],
   'routes of a long queue': [items, 1 / 100],
-  'routes beside many names': [names, 1 / 500]
+  'routes beside many names': [names, 1 / 1_000]
 }
