@@ -59,9 +59,13 @@ const expiry: Story = ({ cluster, size, value }) => {
   }
 }
 
-export const BACKLOGS: Stories = {
-  log: [log, 1],
-  'delayed items': [backlog(n => ({ delay: 3_600_000 + n * 7_919 % 3_600_000 })), 1 / 5],
-  'items with priorities': [backlog(n => ({ priority: n * 7_919 % 256 })), 1 / 5],
-  'keys that expire': [expiry, 1 / 5]
+/** The larger log has `most` events, and the other stories have a fifth as many items or keys. */
+export function backlogs (most: number): Stories {
+  const usual = (part: number): number => BATCH * Math.ceil(most * part / 10 / BATCH)
+  return {
+    log: [log, usual(1)],
+    'delayed items': [backlog(n => ({ delay: 3_600_000 + n * 7_919 % 3_600_000 })), usual(1 / 5)],
+    'items with priorities': [backlog(n => ({ priority: n * 7_919 % 256 })), usual(1 / 5)],
+    'keys that expire': [expiry, usual(1 / 5)]
+  }
 }

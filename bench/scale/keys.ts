@@ -118,9 +118,9 @@ const values: Story = ({ cluster, size, value }) => {
 }
 
 export const KEYS: Stories = {
-  'many keys': [keys, 1 / 20],
-  'operations of one command': [commands, 1 / 100],
-  'elements of a JSON value': [json, 1 / 50],
-  'watches, mirrors and listeners': [readers, 1 / 1_000],
-  'hundreds of bytes in a value': [values, 1 / 100]
+  'many keys': [keys, 5_000],
+  'operations of one command': [commands, 1_000],
+  'elements of a JSON value': [json, 2_000],
+  'watches, mirrors and listeners': [readers, 100],
+  'hundreds of bytes in a value': [values, 1_000]
 }

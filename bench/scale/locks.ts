@@ -81,8 +81,8 @@ const waiters: Story = ({ cluster, size, value }) => {
 }
 
 export const LOCKS: Stories = {
-  'many leases': [leases, 1 / 100],
-  'keys of one lease': [leasedKeys, 1 / 100],
-  'many locks': [locks, 1 / 200],
-  waiters: [waiters, 1 / 1_000]
+  'many leases': [leases, 1_000],
+  'keys of one lease': [leasedKeys, 1_000],
+  'many locks': [locks, 500],
+  waiters: [waiters, 100]
 }

@@ -98,10 +98,10 @@ const consumers: Story = ({ cluster, size, value }) => {
 }
 
 export const QUEUES: Stories = {
-  'many queues': [queues, 1 / 500],
-  'items with ids': [items(n => ({ id: nameOf(n), pendingId: nameOf(n) })), 1 / 100],
-  'items with a key each': [items(n => ({ key: nameOf(n) })), 1 / 100],
-  'items with ten keys': [items(n => ({ key: nameOf(n % 10) })), 1 / 100],
-  'taken, delayed and dead items': [states, 1 / 100],
-  'waiting consumers': [consumers, 1 / 1_000]
+  'many queues': [queues, 200],
+  'items with ids': [items(n => ({ id: nameOf(n), pendingId: nameOf(n) })), 1_000],
+  'items with a key each': [items(n => ({ key: nameOf(n) })), 1_000],
+  'items with ten keys': [items(n => ({ key: nameOf(n % 10) })), 500],
+  'taken, delayed and dead items': [states, 500],
+  'waiting consumers': [consumers, 50]
 }

@@ -88,10 +88,10 @@ const roles: Story = ({ node, size, value, encryptionKey = generateEncryptionKey
 }
 
 export const RECIPES: Stories = {
-  'many cron jobs': [jobs, 1 / 500],
-  'runs of a cron job': [runs, 1 / 2_500],
-  'keys of a configuration': [settings, 1 / 100],
-  'versions of a configuration': [versions, 1 / 1_000],
-  'many logs, and a full one': [logs, 1 / 100],
-  roles: [roles, 1 / 2_500]
+  'many cron jobs': [jobs, 200],
+  'runs of a cron job': [runs, 30],
+  'keys of a configuration': [settings, 1_000],
+  'versions of a configuration': [versions, 100],
+  'many logs, and a full one': [logs, 1_000],
+  roles: [roles, 40]
 }

@@ -16,7 +16,7 @@ type Body = (n: number) => unknown
 function gatewayOf ({ node, cluster, stack }: Stage) {
   const secret = randomUUID()
   let url: Promise<string> | undefined
-  const open = async (route: string, body?: unknown, accept = '*/*'): Promise<Response> => {
+  const open = async (route: string, body?: unknown, accept = 'application/json'): Promise<Response> => {
     const [method, path] = route.split(' ')
     url ??= serveHttp(node, { secret, admin: true, namespaces: [cluster.namespace] }).then(server => stack.use(server).url)
     const response = await fetch(await url + path, { method, headers: { authorization: `Bearer ${secret}`, accept }, body: JSON.stringify(body) })
@@ -137,7 +137,7 @@ const names: Story = stage => {
 }
 
 export const ROUTES: Stories = {
-  'routes of keys, configurations and events': [data, 1 / 100],
-  'routes of a long queue': [items, 1 / 100],
-  'routes beside many names': [names, 1 / 1_000]
+  'routes of keys, configurations and events': [data, 1_000],
+  'routes of a long queue': [items, 1_000],
+  'routes beside many names': [names, 100]
 }

@@ -15,7 +15,7 @@ export interface Stage {
 /** Returns the number of events, items, keys or calls that it has handled. */
 export type Step = () => Promise<number>
 export type Story = (stage: Stage) => Record<string, Step>
-/** Each story, and its size as a part of `--many-keys`. */
+/** Each story, and its usual size. It also runs at ten times that size, which must be within the limits of its calls. */
 export type Stories = Record<string, readonly [Story, number]>
 
 export const BATCH = 100
@@ -43,7 +43,9 @@ export const once = (units: number, run: () => Promise<unknown>): Step => async 
 /** Reads `source` to its end, or up to `most` values, and returns their number. */
 export async function drain (source: AsyncIterable<unknown>, most = Infinity): Promise<number> {
   let count = 0
-  for await (const _ of source) if (++count === most) break
+  const iterator = source[Symbol.asyncIterator]()
+  while (count < most && (await iterator.next()).done !== true) count++
+  await iterator.return?.()
   return count
 }
 

@@ -5,13 +5,12 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '../../src/index.js'
 import { figure, table } from '../../test/support/table.js'
-import { BACKLOGS } from '../scale/backlogs.js'
+import { backlogs } from '../scale/backlogs.js'
 import { KEYS } from '../scale/keys.js'
 import { LOCKS } from '../scale/locks.js'
 import { QUEUES } from '../scale/queues.js'
 import { RECIPES } from '../scale/recipes.js'
 import { ROUTES } from '../scale/routes.js'
-import { BATCH } from '../scale/story.js'
 import { keyOption } from '../support/key-option.js'
 import { randomValue } from '../support/random-value.js'
 import { secretsFor } from '../support/secrets.js'
@@ -21,7 +20,6 @@ import type { BenchOptions } from '../support/options.js'
 interface Cost { readonly units: number, readonly cpuUs: number, readonly heapBytes: number, readonly bufferBytes: number }
 export interface ScaleResult { readonly step: string, readonly small: Cost, readonly large: Cost }
 
-const STORIES = { ...BACKLOGS, ...KEYS, ...LOCKS, ...QUEUES, ...RECIPES, ...ROUTES }
 const LOOK_MS = 100
 
 async function costOf (step: Step): Promise<Cost> {
@@ -60,8 +58,8 @@ export async function measureScale (options: BenchOptions, say: (text: string) =
     }
   }
   const results: ScaleResult[] = []
-  for (const [name, [story, part]] of Object.entries(STORIES).filter(([name]) => options.loads.test(name))) {
-    const size = BATCH * Math.ceil(options.manyKeys * part / 10 / BATCH)
+  const stories = { ...backlogs(options.manyKeys), ...KEYS, ...LOCKS, ...QUEUES, ...RECIPES, ...ROUTES }
+  for (const [name, [story, size]] of Object.entries(stories).filter(([name]) => options.loads.test(name))) {
     say(`${name}: ${figure(size)} and ${figure(10 * size)}`)
     await play(story, size)
     const [small, large] = [await play(story, size), await play(story, 10 * size)]
