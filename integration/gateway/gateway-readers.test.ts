@@ -106,6 +106,37 @@ describe.each(['listener', 'fetch'] as const)('a gateway that is mounted with %s
   })
 })
 
+it('keeps the events of stalled watches of different keys within the budget, and loses none', async () => {
+  await using gateway = await start('fetch')
+  const incoming = { headers: {}, socket: { remoteAddress: '127.0.0.1', localAddress: '127.0.0.1' } } as IncomingMessage
+  const resumed = Promise.withResolvers<void>()
+  const watched = KEYS.map(key => `own/${key}`)
+  const bodies = await Promise.all(watched.map(async key =>
+    (await gateway.web.fetch(new Request(`http://localhost/v1/watch?key=${key}`, { headers }), { incoming })).body as ReadableStream<Uint8Array>))
+  let stalled = 0
+  const texts = bodies.map(async body => {
+    let text = ''
+    for await (const slice of body.pipeThrough(new TextDecoderStream())) {
+      text += slice
+      if (slice.includes('event: change')) stalled++
+      if (text.includes('event: change')) await resumed.promise
+      if (text.endsWith('\n\n') && text.includes('"last"')) break
+    }
+    return text
+  })
+  await vi.waitFor(async () => {
+    await gateway.clock.advance(2_000)
+    expect(gateway.budget.total).toBe(0)
+  }, WAIT)
+  for (const value of [VALUE, 'last']) for (const key of watched) await cluster.set(key, value)
+  await expect.poll(() => stalled + gateway.budget.waiting, WAIT).toBe(watched.length)
+  expect(gateway.budget.total).toBeLessThanOrEqual(LIMIT)
+  resumed.resolve()
+  for (const text of await Promise.all(texts)) {
+    expect([...text.matchAll(/"value":"(\w*)"/g)].map(([, value]) => value.length)).toEqual([VALUE.length, 'last'.length])
+  }
+})
+
 it('sends a whole list of one revision to readers that wait for room, or pause', async () => {
   await using gateway = await start('listener')
   const { entries, revision } = await cluster.config('large').list()

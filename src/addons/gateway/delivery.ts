@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import { isRead } from './exchange.js'
-import { discard, Reply } from './reply.js'
+import { discard, Offer, Reply } from './reply.js'
 import { TICK_MS } from './send-budget.js'
 import type { Caller } from './callers.js'
 import type { Exchange } from './exchange.js'
@@ -186,10 +186,19 @@ export class Delivery implements Holder {
     const isTurnOver = this.#reserved > 0 && this.budget.waiting > 0 && this.#msSince(this.#reservedAt) >= TURN_MS
     if (isBehind || isTurnOver) await this.#reserve(PAGE_BYTES)
     else this.#hold(this.#reserved, 0)
-    const { value: chunk } = await source.read()
+    let { value: chunk } = await source.read()
+    if (chunk instanceof Offer && this.#reserved === 0) {
+      const size = chunk.bytes?.byteLength ?? 0
+      if (!this.#isSmall(size / chunk.readers) && !this.#fits(size)) {
+        chunk.drop()
+        await this.#reserve(size + PAGE_BYTES)
+        chunk = (await source.read()).value
+      }
+    }
+    if (chunk instanceof Offer) chunk = chunk.bytes
     if (chunk === undefined || this.#isOver) return undefined
     let bytes = typeof chunk === 'function' ? chunk() : chunk
-    // Bytes that exist already, such as those of a shared watch, would need the same memory while they wait.
+    // Bytes that exist already would need the same memory while they wait.
     if (typeof chunk === 'function' && this.#reserved === 0 && !this.#fits(bytes.byteLength)) {
       const turn = this.#reserve(bytes.byteLength + PAGE_BYTES)
       bytes = NOTHING

@@ -1,7 +1,23 @@
 export type ReplyHeaders = Record<Lowercase<string>, string>
 
 /** A part of a streamed body, which is never empty. A function encodes it, so that it needs no copy while it waits for room. */
-export type Chunk = Uint8Array | (() => Uint8Array)
+export type Chunk = Uint8Array | (() => Uint8Array) | Offer
+
+/** A chunk that its source can read again. If there is no room, it is dropped, and the source offers it anew at the next read. */
+export class Offer {
+  #bytes: Uint8Array | undefined
+
+  /** @param readers - number of streams that share the bytes */
+  constructor (bytes: Uint8Array, readonly readers: number, private readonly onDrop: () => void) { this.#bytes = bytes }
+
+  /** Undefined once it is dropped. */
+  get bytes (): Uint8Array | undefined { return this.#bytes }
+
+  drop (): void {
+    this.#bytes = undefined
+    this.onDrop()
+  }
+}
 
 /** Whether a stream begins with pages of stored data, and whether the first page is in memory already. */
 export type Backlog = 'none' | 'unread' | 'loaded'

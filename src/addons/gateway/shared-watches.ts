@@ -1,6 +1,7 @@
 import { nextTurn } from '../../base/async/clock.js'
 import { SharedBudget } from '../../base/memory/shared-budget.js'
 import { encodeEvent, encodeProgress } from './event-stream.js'
+import { Offer } from './reply.js'
 import type { ServerEvent } from './event-stream.js'
 import type { Chunk } from './reply.js'
 import type { SharedClient } from './shared-clients.js'
@@ -50,18 +51,24 @@ export class SharedWatches {
   async * follow (
     scope: WatchScope, revision: number, begin: (revision: number, signal: AbortSignal) => Promise<Watch>, signal: AbortSignal
   ): AsyncGenerator<Chunk> {
-    for (let position = revision; !signal.aborted;) {
+    following: for (let position = revision; !signal.aborted;) {
       const shared = this.#join(scope, position)
+      let hasLeft = false
+      const leave = (): void => {
+        if (!hasLeft) shared.leave()
+        hasLeft = true
+      }
       try {
         for (;;) {
-          const next = await shared.next(position, signal)
+          const next = await shared.next(position, signal, leave)
           if (next === undefined) break
-          yield next.bytes
+          yield next.offer
+          if (hasLeft) continue following
           position = next.revision + 1
         }
         position = shared.seenUpTo(position)
       } finally {
-        shared.leave()
+        leave()
       }
       if (signal.aborted) return
       await using own = await begin(position, signal)
@@ -131,6 +138,8 @@ class SharedWatch {
   #progress = 0
   #watch: Watch | undefined
   #waiting = new Set<() => void>()
+  /** Set while no client waits for an event. Reading on would only fill the memory then. */
+  #onDemand: (() => void) | undefined
   #isOver = false
 
   constructor (
@@ -144,11 +153,14 @@ class SharedWatch {
   }
 
   /** Resolves with the first event from `position` on. Undefined if this watch does not have all changes since then, or has ended. */
-  async next (position: number, signal: AbortSignal): Promise<SharedEvent | undefined> {
+  async next (position: number, signal: AbortSignal, onDrop: () => void): Promise<{ revision: number, offer: Offer } | undefined> {
+    const offered = ({ revision, bytes }: SharedEvent): { revision: number, offer: Offer } =>
+      ({ revision, offer: new Offer(bytes, this.users, onDrop) })
     while (position >= this.#start && !signal.aborted) {
       const found = this.#find(position)
-      if (found !== undefined || this.#isOver) return found
-      if (position < this.#progress) return { revision: this.#progress - 1, bytes: encodeProgress(this.#progress - 1) }
+      if (found !== undefined || this.#isOver) return found && offered(found)
+      if (position < this.#progress) return offered({ revision: this.#progress - 1, bytes: encodeProgress(this.#progress - 1) })
+      this.#onDemand?.()
       await new Promise<void>(resolve => {
         const wake = (): void => {
           this.#waiting.delete(wake)
@@ -183,13 +195,19 @@ class SharedWatch {
     if (!this.#isOver) this.budget.set(this, this.#bytes)
   }
 
-  leave (): void { if (--this.users === 0) this.close() }
+  leave (): void {
+    if (--this.users > 0) return
+    this.close()
+    // A client that waits for room still refers to this watch.
+    this.#events.length = 0
+  }
 
   close (): void {
     if (this.#isOver) return
     this.#isOver = true
     this.onEnd()
     this.budget.set(this, 0)
+    this.#onDemand?.()
     void this.#watch?.return?.()
     void this.use.then(use => { use.release() }, () => { /* there is none to release */ })
     for (const wake of [...this.#waiting]) wake()
@@ -206,14 +224,22 @@ class SharedWatch {
     try {
       await using watch = this.#watch = await (await this.use).client.watch({ ...range, revision })
       while (!this.#isOver) {
-        for (const changes of byRevision(await watch.nextBatch())) this.#add(changes)
-        this.#end = watch.revision
+        await this.#read(watch)
         await this.#wake()
+        if (this.#waiting.size > 0 || this.#isOver) continue
+        await new Promise<void>(resolve => { this.#onDemand = resolve })
+        this.#onDemand = undefined
       }
     } catch {
       // The watch of each client finds out by itself what is wrong.
       this.close()
     }
+  }
+
+  /** A function of its own, because a suspended one would keep the changes in memory. */
+  async #read (watch: Watch): Promise<void> {
+    for (const changes of byRevision(await watch.nextBatch())) this.#add(changes)
+    this.#end = watch.revision
   }
 
   #add (changes: readonly WatchEvent[]): void {

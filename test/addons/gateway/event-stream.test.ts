@@ -40,7 +40,7 @@ async function * silent (signal: AbortSignal): AsyncGenerator<ServerEvent> {
 }
 
 const readerOf = (response: Reply): ReadableStreamDefaultReader<Chunk> => (response.body as ReadableStream<Chunk>).getReader()
-const text = ({ value }: { value?: Chunk | undefined }): string => new TextDecoder().decode(typeof value === 'function' ? value() : value)
+const text = ({ value }: { value?: Chunk | undefined }): string => new TextDecoder().decode(typeof value === 'function' ? value() : value as Uint8Array)
 
 describe('an event stream', () => {
   it('produces an event only when the client has read the one before', async () => {
