@@ -8,6 +8,7 @@ import { figure, table } from '../../test/support/table.js'
 import { backlogs } from '../scale/backlogs.js'
 import { KEYS } from '../scale/keys.js'
 import { LOCKS } from '../scale/locks.js'
+import { OTHERS } from '../scale/others.js'
 import { QUEUES } from '../scale/queues.js'
 import { RECIPES } from '../scale/recipes.js'
 import { ROUTES } from '../scale/routes.js'
@@ -39,7 +40,7 @@ export async function measureScale (options: BenchOptions, say: (text: string) =
   const play = async (story: Story, size: number): Promise<Map<string, Cost>> => {
     const root = await mkdtemp(join(tmpdir(), 'raftmesh-bench-'))
     try {
-      await using node = await createNode({ dataDir: join(root, 'node') })
+      await using node = await createNode({ dataDir: join(root, 'node'), listen: ['127.0.0.1:0'] })
       const encryptionKey = secrets?.encryptionKey
       const cluster = await node.join('/raft/bench', { bootstrap: { mode: 'force' }, ...keyOption(encryptionKey) })
       await cluster.ready()
@@ -58,7 +59,7 @@ export async function measureScale (options: BenchOptions, say: (text: string) =
     }
   }
   const results: ScaleResult[] = []
-  const stories = { ...backlogs(options.manyKeys), ...KEYS, ...LOCKS, ...QUEUES, ...RECIPES, ...ROUTES }
+  const stories = { ...backlogs(options.manyKeys), ...KEYS, ...LOCKS, ...QUEUES, ...RECIPES, ...OTHERS, ...ROUTES }
   for (const [name, [story, size]] of Object.entries(stories).filter(([name]) => options.loads.test(name))) {
     say(`${name}: ${figure(size)} and ${figure(10 * size)}`)
     await play(story, size)

@@ -112,7 +112,7 @@ it('keeps the events of stalled watches of different keys within the budget, and
   const resumed = Promise.withResolvers<void>()
   const watched = KEYS.map(key => `own/${key}`)
   const bodies = await Promise.all(watched.map(async key =>
-    (await gateway.web.fetch(new Request(`http://localhost/v1/watch?key=${key}`, { headers }), { incoming })).body as ReadableStream<Uint8Array>))
+    (await gateway.web.fetch(new Request(`http://localhost/v1/watch?key=${key}`, { headers }), { incoming })).body as ReadableStream))
   let stalled = 0
   const texts = bodies.map(async body => {
     let text = ''
