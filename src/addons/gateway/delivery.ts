@@ -187,15 +187,12 @@ export class Delivery implements Holder {
     if (isBehind || isTurnOver) await this.#reserve(PAGE_BYTES)
     else this.#hold(this.#reserved, 0)
     let { value: chunk } = await source.read()
-    if (chunk instanceof Offer && this.#reserved === 0) {
-      const size = chunk.bytes?.byteLength ?? 0
-      if (!this.#isSmall(size / chunk.readers) && !this.#fits(size)) {
-        chunk.drop()
-        await this.#reserve(size + PAGE_BYTES)
-        chunk = (await source.read()).value
-      }
+    if (chunk instanceof Offer && this.#reserved === 0 && !this.#isSmall(chunk.size / chunk.readers) && !this.#fits(chunk.size)) {
+      chunk.drop()
+      await this.#reserve(chunk.size + PAGE_BYTES)
+      chunk = (await source.read()).value
     }
-    if (chunk instanceof Offer) chunk = chunk.bytes
+    if (chunk instanceof Offer) chunk = chunk.take()
     if (chunk === undefined || this.#isOver) return undefined
     let bytes = typeof chunk === 'function' ? chunk() : chunk
     // Bytes that exist already would need the same memory while they wait.

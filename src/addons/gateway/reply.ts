@@ -5,16 +5,24 @@ export type Chunk = Uint8Array | (() => Uint8Array) | Offer
 
 /** A chunk that its source can read again. If there is no room, it is dropped, and the source offers it anew at the next read. */
 export class Offer {
+  readonly size: number
+  /** Cleared when the offer is decided, because the suspended source still refers to it. */
   #bytes: Uint8Array | undefined
 
   /** @param readers - number of streams that share the bytes */
-  constructor (bytes: Uint8Array, readonly readers: number, private readonly onDrop: () => void) { this.#bytes = bytes }
+  constructor (bytes: Uint8Array, readonly readers: number, private readonly onDrop: () => void) {
+    this.size = bytes.byteLength
+    this.#bytes = bytes
+  }
 
-  /** Undefined once it is dropped. */
-  get bytes (): Uint8Array | undefined { return this.#bytes }
+  take (): Uint8Array | undefined {
+    const bytes = this.#bytes
+    this.#bytes = undefined
+    return bytes
+  }
 
   drop (): void {
-    this.#bytes = undefined
+    this.take()
     this.onDrop()
   }
 }

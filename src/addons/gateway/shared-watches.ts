@@ -24,7 +24,9 @@ interface SharedEvent { readonly revision: number, readonly bytes: Uint8Array }
 /** A shared watch keeps this much for clients that are a little behind. */
 const MAX_EVENTS = 512
 const MAX_BYTES = 4 << 20
-/** All shared watches together keep this much, and each at least its newest event. */
+/** It keeps this much of the events that all its clients have, for those that connect again. */
+const MAX_READ_BYTES = 16 << 10
+/** All shared watches together keep this much, and each its newest event until all its clients have that. */
 const MAX_ALL_BYTES = 32 << 20
 /** Number of clients that get an event in one turn of the event loop, so that the node can do other work in between. */
 const AT_ONCE = 64
@@ -161,6 +163,7 @@ class SharedWatch {
       if (found !== undefined || this.#isOver) return found && offered(found)
       if (position < this.#progress) return offered({ revision: this.#progress - 1, bytes: encodeProgress(this.#progress - 1) })
       this.#onDemand?.()
+      if (this.#waiting.size === this.users - 1) this.trim(MAX_READ_BYTES, 0)
       await new Promise<void>(resolve => {
         const wake = (): void => {
           this.#waiting.delete(wake)
@@ -185,9 +188,9 @@ class SharedWatch {
     void this.#wake()
   }
 
-  /** Drops the oldest events beyond `bytes`. */
-  trim (bytes: number): void {
-    while (this.#events.length > MAX_EVENTS || (this.#bytes > bytes && this.#events.length > 1)) {
+  /** Drops the oldest events beyond `bytes`, but keeps `least`. */
+  trim (bytes: number, least = 1): void {
+    while (this.#events.length > MAX_EVENTS || (this.#bytes > bytes && this.#events.length > least)) {
       const oldest = this.#events.shift() as SharedEvent
       this.#bytes -= oldest.bytes.byteLength
       this.#start = oldest.revision + 1
@@ -251,6 +254,8 @@ class SharedWatch {
 
   async #wake (): Promise<void> {
     const waiting = [...this.#waiting]
+    // They no longer count as clients that have all events.
+    this.#waiting.clear()
     for (let i = 0; i < waiting.length; i += AT_ONCE) {
       for (const wake of waiting.slice(i, i + AT_ONCE)) wake()
       await nextTurn(this.clock)
