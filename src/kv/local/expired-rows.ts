@@ -9,6 +9,7 @@ import type { KvRow } from '../commands/kv-types.js'
 import type { KeySpan, KvState } from '../../machine/types.js'
 
 const PAGE = 1_000
+/** Up to this many due entries are read whatever their keys are. */
 const FEW_DUE = 200
 
 type Rows = Pick<KvState, 'revision' | 'rowNow' | 'rows'>
@@ -36,16 +37,17 @@ export async function readExpiredRows (state: Rows, span: KeySpan, position: Uin
 
 /** Returns the keys of the span that a part of the index of due times may have. `next`: where that part goes on, if there are more. */
 async function candidates (state: Rows, span: KeySpan, due: KeySpan): Promise<{ keys: Uint8Array[], next?: Uint8Array }> {
-  // A span with few ttls must not pay for a mass of other keys that expire.
-  if ((await state.rows({ ...due, limit: FEW_DUE, keysOnly: true })).more) {
-    const expiries = { from: expiryKey(span.from), to: span.to === undefined ? prefixEnd(EXPIRY_ROWS) : expiryKey(span.to) }
-    const { rows, more } = await state.rows({ ...expiries, limit: PAGE, keysOnly: true })
-    if (!more) return { keys: rows.map(({ key }) => key.subarray(EXPIRY_ROWS.length)) }
-  }
   const skips = ({ key: entry }: KvRow): boolean => {
     const key = keyOfEntry(entry)
     return key === undefined || !isWithin(key, span)
   }
+  const keyOf = ({ key }: KvRow): Uint8Array => keyOfEntry(key) as Uint8Array
+  const first = await state.rows({ ...due, limit: FEW_DUE, keysOnly: true })
+  if (!first.more) return { keys: first.rows.filter(entry => !skips(entry)).map(keyOf) }
+  // A span with few ttls must not pay for a mass of other keys that expire.
+  const expiries = { from: expiryKey(span.from), to: span.to === undefined ? prefixEnd(EXPIRY_ROWS) : expiryKey(span.to) }
+  const own = await state.rows({ ...expiries, limit: PAGE, keysOnly: true })
+  if (!own.more) return { keys: own.rows.map(({ key }) => key.subarray(EXPIRY_ROWS.length)) }
   const { rows, more } = await state.rows({ ...due, limit: PAGE, keysOnly: true, skips })
-  return { keys: rows.map(({ key }) => keyOfEntry(key) as Uint8Array), ...more && { next: keyAfter(rows[rows.length - 1].key) } }
+  return { keys: rows.map(keyOf), ...more && { next: keyAfter(rows[rows.length - 1].key) } }
 }

@@ -9,11 +9,11 @@ import type { RowsOptions } from '../../../src/machine/types.js'
 const MASS = 2_500
 const HOUR = 3_600_000
 
-it.each([['few/', 1, 500], ['mass/', MASS, Infinity], ['', MASS + 1, Infinity]])(
-  'finds the expired keys of "%s" beside a mass of others, and a small span reads few rows', async (prefix, count, mostRead) => {
+it.each([['few/', MASS, 1, 500], ['mass/', MASS, MASS, Infinity], ['', MASS, MASS + 1, Infinity], ['few/', 10, 1, 20]])(
+  'finds the expired keys of "%s" beside %i others, and a small span reads few rows', async (prefix, others, count, mostRead) => {
     const world = new World()
     const set = (key: string, ttl?: number) => ({ type: 'set', key, value: '', ttl }) as const
-    const mass = Array.from({ length: MASS }, (_, i) => set(`mass/${i}`, HOUR))
+    const mass = Array.from({ length: others }, (_, i) => set(`mass/${i}`, HOUR))
     await world.run(world.client().batch([...mass, set('few/ends', HOUR), set('few/later', 3 * HOUR), set('few/stays')]))
     const all = world.group.kv.rows({ from: new Uint8Array(0) })
     const byKey = new Map(all.map(row => [row.key.toHex(), row]))
