@@ -156,7 +156,8 @@ function barred (policy: Policy, { op, peer }: PolicyEdit, gone: readonly Member
   return op === PolicyOp.AUTHORIZE && isRemoved(record, peer) ? { ...policy, record: recordReturn(record, peer) } : policy
 }
 
-function edited (policy: Policy, { op, peer, prefix, role }: PolicyEdit): Policy {
+/** Returns the policy with the allow-list and the roles that an edit leaves. */
+export function edited (policy: Policy, { op, peer, prefix, role }: PolicyEdit): Policy {
   if (op === PolicyOp.AUTHORIZE) return authorize(policy, peer)
   if (op === PolicyOp.DEAUTHORIZE) return deauthorize(policy, peer)
   return setRole(policy, peer, prefix, isRole(role) ? role : undefined)

@@ -1,7 +1,7 @@
 import { warnOnce } from '../base/warn.js'
 import { shell } from '../base/shell.js'
-import { PolicyOp } from '../wire/index.js'
-import { EVERYBODY, isRole, isToken, setRole } from './policy.js'
+import { EVERYBODY, isToken } from './policy.js'
+import { edited } from './policy-edits.js'
 import type { Policy, RoleRule } from './policy.js'
 import type { PolicyEdit } from './policy-edits.js'
 
@@ -37,12 +37,11 @@ function uncoveredScopes ({ roles }: Policy): RoleRule[] {
 }
 
 /** For a namespace in which clients without a rule may write: says which scope an edit would leave without effect, and what to do. */
-export function describeOpenKeys (namespace: string, policy: Policy, { op, peer, prefix, role }: PolicyEdit): string | undefined {
-  if (op !== PolicyOp.SET_ROLE) return undefined
+export function describeOpenKeys (namespace: string, policy: Policy, edit: PolicyEdit): string | undefined {
   const before = new Set(uncoveredScopes(policy))
-  const rule = uncoveredScopes(setRole(policy, peer, prefix, isRole(role) ? role : undefined)).find(each => !before.has(each))
+  const rule = uncoveredScopes(edited(policy, edit)).find(each => !before.has(each))
   if (rule === undefined) return undefined
-  const advice = role === ''
+  const advice = edit.role === ''
     ? 'Delete that role first'
     : "First say what clients may do with those: call cluster.setRole('*', 'none'), " + shell`or run "raftmesh role ${namespace} '*' none"`
   return `Without a rule, a client with the key may write all keys of ${namespace}. ` +
