@@ -1,22 +1,14 @@
-import { BATCH, CALLS, inBatches, times } from './story.js'
+import { BATCH, CALLS, calls, drain, inBatches, once } from './story.js'
 import type { Stories, Story } from './story.js'
 
 const log: Story = ({ cluster, size, value }) => {
   const events = cluster.eventLog('log')
   return {
-    append: async () => await times(size, async () => await events.append(value())),
-    lastIndex: async () => await times(CALLS, async () => await events.lastIndex()),
-    follow: async () => {
-      let count = 0
-      const last = await events.lastIndex()
-      for await (const { index } of events.follow()) {
-        count++
-        if (index === last) break
-      }
-      return count
-    },
-    trim: async () => await events.trim(Number.MAX_SAFE_INTEGER).then(() => size),
-    'read after the trim': async () => await times(CALLS, async () => await events.read())
+    append: calls(async () => await events.append(value()), size),
+    lastIndex: calls(async () => await events.lastIndex()),
+    follow: async () => await drain(events.follow(), size),
+    trim: once(size, async () => await events.trim(Number.MAX_SAFE_INTEGER)),
+    'read after the trim': calls(async () => await events.read())
   }
 }
 
@@ -25,8 +17,8 @@ const backlog = (optionsOf: (n: number) => { delay?: number, priority?: number }
   const take = async (limit: number): Promise<number> => (await Promise.all((await queue.pop({ limit })).map(async item => await item.ack()))).length
   return {
     push: async () => await inBatches(size, n => ({ value: value(), ...optionsOf(n) }), async items => await queue.pushMany(items)),
-    'push, pop and ack beside it': async () => await times(CALLS, async () => await queue.push(value()).then(async () => await take(1)), 1),
-    'counts and peek': async () => await times(CALLS, async () => await Promise.all([queue.counts(), queue.peek({ limit: 10 })])),
+    'push, pop and ack beside it': calls(async () => await queue.push(value()).then(async () => await take(1)), CALLS, 1),
+    'counts and peek': calls(async () => await Promise.all([queue.counts(), queue.peek({ limit: 10 })])),
     'promote and drain': async () => {
       await queue.promoteAll()
       let taken = 0
@@ -55,7 +47,7 @@ const expiry: Story = ({ cluster, size, value }) => {
       for await (const { type } of watch) if (type === 'delete' && ++deleted === size) break
       return deleted
     },
-    'list afterwards': async () => await times(CALLS, async () => await cluster.keys({ prefix: 'key/' }))
+    'list afterwards': calls(async () => await cluster.keys({ prefix: 'key/' }))
   }
 }
 

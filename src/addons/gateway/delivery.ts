@@ -10,7 +10,7 @@ import type { Holder, RouteUse, SendBudget } from './send-budget.js'
 /** Size of a page of rows or events. A stream that is behind has one in memory, besides its unsent bytes. */
 export const PAGE_BYTES = 1 << 20
 /** A response or event up to this size never waits for room. */
-export const SMALL_BYTES = 16 << 10
+const SMALL_BYTES = 16 << 10
 /** A longer body goes to its socket in slices, which show whether the client reads. */
 const SLICE_BYTES = 64 << 10
 /** Each smaller response lowers the expected size of a route by this factor. */
