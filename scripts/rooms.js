@@ -18,7 +18,10 @@ export const layers = {
   'scheduling': {},
   'crypto': { uses: [] },
   'mesh/libp2p': { uses: [] },
-  'storage': { uses: ['raft', 'crypto'], rooms: ['.', 'directory', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts'] },
+  'storage': {
+    uses: ['raft', 'crypto'],
+    rooms: ['.', 'directory', 'segments', 'types.ts', 'room.ts', 'vault.ts', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts']
+  },
   'wire': { rooms: ['.', 'stream', 'link/pb', 'link', 'command/pb', 'command', 'index.ts'] },
   'kv/commands': { uses: [] },
   'machine': { uses: ['raft', 'storage', 'kv/commands'] },
@@ -85,7 +88,7 @@ export const fences = [
   }),
   {
     path: 'base/memory/free.ts',
-    only: ['wire/', 'storage/', 'mesh/libp2p/', 'crypto/aead.ts', 'kv/store/kv-tables.ts'],
+    only: ['wire/', 'storage/', 'mesh/libp2p/', 'crypto/aead.ts'],
     why: 'a freed buffer reads as empty, without an error'
   },
   {

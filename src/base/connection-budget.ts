@@ -1,8 +1,8 @@
 import { descriptorLimit } from './descriptor-limit.js'
 
 /**
- * The connections of a process may take this part of its file descriptors, less a fixed number. The rest is for LevelDB, which may take a
- * fifth, and for the journal, the runtime and the program. A store that cannot open a file fails for good.
+ * The connections of a process may take this part of its file descriptors, less a fixed number. The rest is for the segments of rows,
+ * which may take a sixth, and for LevelDB, the journal, the runtime and the program. A store that cannot open a file fails for good.
  */
 const OF_PROCESS = { part: 2 / 3, less: 36, least: 8 }
 /** Part of a budget up to which it takes peers that are not members. */

@@ -32,7 +32,7 @@ import { RowCache } from './rows/row-cache.js'
 import { OpenViews, PastRows } from './rows/past-rows.js'
 import { RunningFingerprint } from './rows/running-fingerprint.js'
 import { hashKey } from './rows/hashes.js'
-import { decodeFingerprint, decodeMeta } from './rows/kv-rows.js'
+import { decodeFingerprint } from './rows/kv-rows.js'
 import { ABSORBED_KEY, decodeAbsorbed } from './rules/absorbed-revision.js'
 import { decodeJumps } from './commands/jumps.js'
 import { decodeFloors, FLOORS_KEY, floorsAtUpgrade, JUMPS_KEY } from './rules/key-floors.js'
@@ -42,12 +42,11 @@ import { quotaBudget } from './quota-budget.js'
 import { decodeQuota, needsCount, QUOTA_KEY } from './rules/quota-record.js'
 import { isLogMoreWork } from './store/catch-up-work.js'
 import { checkTally, restoreInto } from './store/kv-restore.js'
+import { migrateRows } from './store/migrate-rows.js'
 import { SizeEstimate } from './store/size-estimate.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
 import { StateDigest } from './rows/state-digest.js'
-import { StoredBounds } from './rows/stored-bounds.js'
-import { StoredFilter } from './rows/stored-filter.js'
 import { Tally } from './rows/tally.js'
 import { splitKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
@@ -63,16 +62,17 @@ import type { KvMachineOptions, MachineClock, ScrubAllowance } from './kv-option
 import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
+import type { StoredState } from './store/kv-tables.js'
 import type { Region } from './rows/name-index.js'
-import type { Tallied } from './rows/tally.js'
+import type { Tallied, TallyValue } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { KeyFloors, KvRow, QuotaRecord } from './commands/kv-types.js'
-import type { Cell, Layer, NamedCell, Overlay, TableSpan } from './rows/overlay.js'
+import type { Cell, Layer, NamedCell, Overlay } from './rows/overlay.js'
 import type {
   HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, RestoreChecks, RowsView,
   RowsViewOptions
 } from '../machine/types.js'
-import type { OrderedStore, StoreSnapshot, Vault } from '../storage/index.js'
+import type { OrderedStore, SlotRows, Vault } from '../storage/index.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 
 const EMPTY = new Uint8Array(0)
@@ -121,22 +121,16 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #openingScrub: ScrubAllowance | undefined
   readonly #isWatched: boolean
   readonly #onDamage: KvMachineOptions['onDamage']
+  readonly #onMigration: KvMachineOptions['onMigration']
 
+  /** Undefined until the machine opens. */
+  #slotRows: SlotRows | undefined
   #tables: KvTables
   #leases = new LeaseTable()
   #rows = new RowCache()
   readonly #names = new NameIndex()
   readonly #emptyRanges = new EmptyRanges()
-  readonly #bounds = new StoredBounds((span, found) => { this.#lookUpLast(span, found) }, new StoredFilter({
-    count: () => this.#tally.count,
-    scan: (span, visit, onComplete) => { this.#inBackground(this.#visitStored(span, visit, onComplete)) }
-  }))
-
-  /** Resolves when the lookups of bounds and the scans for a filter have ended. */
-  #lookingUp: Promise<void> | undefined
   #tally = new Tally()
-  /** False for data of an older format until its first scrub. The tally has only the changes since the start then. */
-  #isTallied = true
   #isScrubbed = false
   #fingerprint: RunningFingerprint | undefined
   /** Whether nothing was applied since the caches were dropped. A late write must not fill them again then. */
@@ -167,8 +161,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#isWatched = options.isWatched === true
     this.#onDamage = options.onDamage
     const { store, namespace, slot = 0, log } = options
-    this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
-    this.#generations = new Generations(store, () => this.#tables, this.#closing, error => { this.#fail(error) })
+    const rows = (): SlotRows => this.#slotRows as SlotRows
+    this.#onMigration = options.onMigration
+    this.#tables = new KvTables({ store, namespace, slot, log, rows, vault: this.#vault }, 1)
+    this.#generations = new Generations(rows, this.#closing, error => { this.#fail(error) })
     this.#history = new History(options.namespace)
     this.#clock = options.clock ?? systemClock
     const scheduler = options.scheduler ?? (options.clock && new Scheduler(options.clock))
@@ -223,41 +219,56 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   get isScrubbed (): boolean { return this.#isScrubbed }
 
   /**
-   * Loads the state from the store, and scrubs it unless it is too large for that. It needs no snapshot.
+   * Loads the state from the store, and scrubs it unless it is too large for that. It needs no snapshot. It migrates rows of an older
+   * format, unless the store is only read. Such a machine keeps all that it applies in memory.
    *
    * @throws StoreCorruptError
    */
   async open (): Promise<number> {
-    const { keys } = this.#tables
-    const meta = await this.#store.get(keys.meta)
-    const found = await this.#tables.storedGenerations()
-    if (meta !== undefined) {
-      await this.#load(decodeMeta(this.#namespace, meta, stored => this.#vault.open(keys.meta, stored)))
-      this.#generations.resume(this.#tables.generation, found)
-    } else {
-      this.#tables = this.#tables.of(this.#generations.begin(found))
-      this.#isScrubbed = true
+    const { isReadOnly } = this.#store.segments
+    const rows = this.#slotRows = await this.#store.segments.open(this.#tables.parts)
+    try {
+      const [meta, found] = [await this.#tables.readMeta(), await rows.generations()]
+      if (meta !== undefined) {
+        const tables = await this.#tables.open(meta)
+        const migrates = meta.hasOldRows && !isReadOnly
+        this.#tables = migrates ? tables.of(meta.generation) : tables
+        await this.#load(migrates ? await migrateRows(tables, meta, { share: this.#upkeep, onProgress: this.#onMigration }) : meta)
+        if (!isReadOnly) this.#generations.resume(meta.generation, found)
+      } else {
+        this.#tables = this.#tables.of(this.#generations.begin(found))
+        this.#isScrubbed = true
+      }
+    } catch (error) {
+      await this.#releaseRows()
+      this.#slotRows = undefined
+      throw error
     }
+    if (isReadOnly) this.#buffer.hold()
+    else this.#use(this.#tables)
     return this.#applied
   }
 
-  async #load ({ generation, applied, revision, compacted, contents }: KvMeta): Promise<void> {
-    this.#tables = this.#tables.of(generation)
+  #use (tables: KvTables): void {
+    this.#tables = tables
+    tables.runs.owner = { upkeep: this.#upkeep, urgent: this.#applyShare, onFailure: error => { this.#fail(error) } }
+  }
+
+  async #load ({ applied, revision, compacted, contents }: KvMeta): Promise<void> {
     this.#applied = applied
     this.#buffer.reset(applied)
     this.#revision = revision
     this.#tally = new Tally(contents)
-    this.#isTallied = contents !== undefined
     await this.#loadHistory(revision, compacted)
     if (contents !== undefined) this.#history.lastChange = contents.lastChange
     this.#loadFingerprint()
-    const allowance = this.#openingScrub
+    const allowance = contents === undefined ? undefined : this.#openingScrub
     const mayWait = this.#isWatched && this.#fingerprint !== undefined && this.#tally.count >= LARGE_ROWS
     if (!mayWait && this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
-      // There are no layers, because nothing is written before the machine is open. A small namespace is in memory then. Without
-      // lookups, which would double the time, because the node has just verified the files that they use.
-      const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck(), share: this.#upkeep }
+      // There are no layers, because nothing is written before the machine is open.
+      const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck(contents), share: this.#upkeep }
       await this.#scrub(view, { pace: bytes => allowance?.take(bytes) ?? true })
+      if (contents === undefined) this.#tally = view.check.found
     }
     await this.#loadLeases()
     this.#loadRecords()
@@ -471,7 +482,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Returns whether a cell has changed since the last write began, and is neither in the store nor on its way there. */
   #isUnstored (name: string, cell: Cell): boolean {
-    return this.#buffer.isOnlyInNewest(name) && this.#storedCell(name, cell.table, cell.key) === undefined
+    return this.#buffer.isOnlyInNewest(name) && this.#tables.cell(cell.table, cell.key) === undefined
   }
 
   #addToHistory (open: OpenEntry, entry: Entry): void {
@@ -541,16 +552,12 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   get #meta (): OverlayWrite['meta'] {
-    const contents = this.#isTallied ? { ...this.#tally.value, lastChange: this.#history.lastChange } : undefined
+    const contents = { ...this.#tally.value, lastChange: this.#history.lastChange }
     return { applied: this.#applied, revision: this.#revision, compacted: this.compacted, contents }
   }
 
   #cacheWritten (changes: Overlay): Steps<void> {
-    return changes.visitMetadata((name, cell) => {
-      const { table, row } = cell
-      if (table === 'row') this.#rows.written(name, row)
-      if (!isDeleted(cell)) this.#bounds.stored(name, table)
-    })
+    return changes.visitMetadata((name, { table, row }) => { if (table === 'row') this.#rows.written(name, row) })
   }
 
   #landed ({ changes, meta, compactedChunks }: OverlayWrite): void {
@@ -584,42 +591,12 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   leaseOfClaim (claim: string): number | undefined { return this.#leases.withClaim(claim) }
 
   cell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
-    return this.#buffer.cell(name, key) ?? this.#storedCell(name, table, key)
-  }
-
-  /** Only for a cell that no running write changes. */
-  #storedCell (name: string, table: Cell['table'], key: Uint8Array): Cell | undefined {
-    if (this.#bounds.lacks(name, table)) return undefined
-    const at = this.#tables.storeKey({ table, key })
-    const stored = this.#store.getNow(at)
-    if (stored !== undefined) return this.#tables.decode(table, key, at, stored)
-    this.#bounds.missed(name, table)
-    return undefined
-  }
-
-  /** Runs in the background, because the store may have to step over the tombstones of a long queue. */
-  #lookUpLast (span: TableSpan, found: (key: Uint8Array | undefined) => void): void {
-    this.#inBackground(this.#tables.lastKey(span).then(found))
-  }
-
-  async #visitStored (span: TableSpan, visit: (cell: NamedCell) => boolean, onComplete: () => void): Promise<void> {
-    for await (const cells of this.#tables.scan([], { ...span, share: this.#serving })) {
-      if (this.#closing.aborted || !cells.every(visit)) return
-    }
-    onComplete()
-  }
-
-  /** Makes `close` wait for a read that has no caller. The machine fails if the read does. */
-  #inBackground (reading: Promise<void>): void {
-    const earlier = this.#lookingUp
-    this.#lookingUp = this.#reported(reading).catch((error: unknown) => { this.#fail(error) }).then(() => earlier)
+    return this.#buffer.cell(name, key) ?? this.#tables.cell(table, key)
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
     const pending = this.#buffer.metadata(name)
-    // The bounds come before the cache, because a miss in its large maps costs more.
-    if (pending !== undefined || this.#bounds.lacks(name, 'row')) return pending?.row
-    return (this.#rows.metadata(name) ?? this.#storedCell(name, 'row', key))?.row
+    return (pending ?? this.#rows.metadata(name) ?? this.#tables.cell('row', key))?.row
   }
 
   rangeNow (request: RangeRequest): NamedCell[] | undefined {
@@ -697,14 +674,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #pendingCell (name: string, key: Uint8Array): Cell | undefined { return this.#staged?.cells.get(name) ?? this.#buffer.cell(name, key) }
 
   async #readRow (key: Uint8Array): Promise<KvRow | undefined> {
-    const pending = this.#pendingCell(cellName('row', key), key)
-    if (pending !== undefined) return pending.row
-    const tables = this.#tables
-    const at = tables.storeKey({ table: 'row', key })
-    const stored = await this.#store.get(at)
-    // After a restore, the old tables are being deleted, and a missing row means nothing.
-    if (tables !== this.#tables) return await this.#readRow(key)
-    return stored === undefined ? undefined : tables.decode('row', key, at, stored).row
+    return (this.#pendingCell(cellName('row', key), key) ?? this.#tables.cell('row', key))?.row
   }
 
   async #readChanges (options: ChangesOptions): Promise<Changes> {
@@ -778,7 +748,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#rows.clear()
     this.#names.clear()
     this.#emptyRanges.clear()
-    this.#bounds.clear()
     this.#history.clearWindow()
     this.#tables.dropCache()
     this.#fingerprint?.forget()
@@ -786,7 +755,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   #reportCaches (): void {
-    const bytes = this.#rows.bytes + this.#names.bytes + this.#emptyRanges.bytes + this.#bounds.bytes + this.#history.windowBytes
+    const bytes = this.#rows.bytes + this.#names.bytes + this.#emptyRanges.bytes + this.#history.windowBytes
     this.#cacheBudget?.set(this, this.#closing.aborted ? 0 : bytes)
   }
 
@@ -799,6 +768,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
    * @throws StoreCorruptError
    */
   async scrub (pace?: (bytes: number, rows: number) => Promise<void>): Promise<string> {
+    // The footers must come from the disk too.
+    this.#tables.dropCache()
     const view = this.#view()
     const digest = new StateDigest(view.check.expected)
     try {
@@ -806,30 +777,22 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         await pace?.(bytes, rows)
         return true
       }
-      await this.#reported(this.#scrub(view, { pace: goOn, probe: true, digest }))
+      await this.#reported(this.#scrub(view, { pace: goOn, digest }))
       return digest.finish()
     } finally {
       await view.snapshot.close()
     }
   }
 
-  async #scrub (view: StateView, options: ScrubOptions): Promise<void> {
-    const [tally, counted] = [this.#tally, this.#tally.value]
-    if (!await scrubState(view, options)) return
-    this.#isScrubbed = true
-    // A restore has a tally of its own, and another scrub may have finished first.
-    if (!this.#isTallied) tally.adjust(counted, view.check.found)
-    this.#isTallied = true
-  }
+  async #scrub (view: StateView, options: ScrubOptions): Promise<void> { if (await scrubState(view, options)) this.#isScrubbed = true }
 
-  #makeCheck (): StateCheck {
+  #makeCheck (tally: TallyValue | undefined): StateCheck {
     const { compacted, lastChange } = this.#history
-    const tally = this.#isTallied ? this.#tally.value : undefined
     return new StateCheck(this.#namespace, { revision: this.#revision, compacted, lastChange, tally })
   }
 
   /** Returns the present state. Close its snapshot. */
-  #view (): StateView & { readonly snapshot: StoreSnapshot } {
+  #view (): StateView & { readonly snapshot: StoredState } {
     // After the loss of the directory, the state can still be read for a backup.
     if (!(this.#failure instanceof DirectoryLostError) || this.#incomplete !== undefined || this.#closing.aborted) this.#assertUsable()
     const layers = this.#layers
@@ -839,7 +802,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       // The layers must be copied now, because later commands change them while the store is being read.
       layers: layers.map(layer => layer.copyCells()),
       recent: layers.flatMap(({ history }) => [...history.chunks()]),
-      check: this.#makeCheck(),
+      check: this.#makeCheck(this.#tally.value),
       share: this.#upkeep
     }
   }
@@ -848,10 +811,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Throws the error of a read. Reports it first, if it is damage. */
   #report (error: unknown): never {
-    if (error instanceof StoreCorruptError && !this.#closing.aborted) {
-      this.#buffer.failure ??= error
-      this.#onDamage?.(error)
-    }
+    if (error instanceof StoreCorruptError) this.#fail(error)
     throw error
   }
 
@@ -920,8 +880,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const tables = this.#tables.of(generation)
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
-      const { signal } = this.#closing
-      restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, this.#upkeep, items, signal, takeRoom))
+      const options = { index: meta.index, share: this.#upkeep, signal: this.#closing.signal, takeRoom }
+      restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, items, options))
       if (stream !== undefined) checkTally(restored, stream.tally())
       if (this.#buffer.isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
       this.#buffer.hold()
@@ -940,11 +900,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       commit: async () => {
         const old = this.#tables.generation
         this.#views?.close()
-        this.#tables = tables
+        this.#use(tables)
         this.#rows = new RowCache()
         this.#names.clear()
         this.#emptyRanges.clear()
-        this.#bounds.clear()
         this.#applied = meta.index
         this.#revision = restored.revision
         this.#commandSet = Math.max(this.#commandSet, commandSetOf(meta.configuration))
@@ -953,7 +912,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#leases = restored.leases
         this.#loadRecords()
         this.#tally = restored.tally
-        this.#isTallied = true
         this.#fingerprint = fingerprint && new RunningFingerprint(fingerprint, restored.revision)
         this.#generations.delete([old])
         this.#generations.deleteUnclaimed()
@@ -978,11 +936,16 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       this.#views?.close()
       // A large write that has paused could otherwise land after the namespace's data is deleted.
       await this.#buffer.writing
-      await this.#lookingUp
       this.#buffer.close()
       this.#reportCaches()
       await this.cleaned()
+      await this.#releaseRows()
     }
+  }
+
+  async #releaseRows (): Promise<void> {
+    for (const runs of this.#slotRows?.all ?? []) runs.owner = undefined
+    await this.#slotRows?.release()
   }
 
   /** Resolves when all rows of earlier generations are deleted. */
@@ -990,7 +953,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Fails the machine with the error of work in the background, unless it is closing. */
   #fail (error: unknown): void {
-    if (!this.#closing.aborted) this.#buffer.failure ??= error as Error
+    if (this.#closing.aborted) return
+    this.#buffer.failure ??= error as Error
+    if (error instanceof StoreCorruptError) this.#onDamage?.(error)
   }
 
   get #failure (): Error | undefined { return this.#buffer.failure ?? this.#store.failure }

@@ -1,6 +1,7 @@
 import type { KvBudgets } from './kv-budgets.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { FlushOptions } from './store/flush-plan.js'
+import type { MigrationOptions } from './store/migrate-rows.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Scheduler } from '../scheduling/scheduler.js'
 import type { StoreCorruptError } from '../errors.js'
@@ -27,7 +28,9 @@ export interface KvMachineOptions extends FlushOptions {
    * state to its caller then. Default false.
    */
   readonly isWatched?: boolean
-  /** Called when a read or a scrub finds damage, before its caller gets the error. The machine writes nothing from then on. */
+  /** See `MigrationOptions.onProgress`. */
+  readonly onMigration?: MigrationOptions['onProgress']
+  /** Called when a read, a scrub or a fold finds damage, before a caller gets the error. The machine writes nothing from then on. */
   readonly onDamage?: (damage: StoreCorruptError) => void
 }
 

@@ -15,6 +15,8 @@ import { checkNotDeleted, restBeforeOpening, restOfDeleted, waitOutRest } from '
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
+import { migrateSlot } from '../kv/index.js'
+import { migrationProgress } from './migration-progress.js'
 import { OpenGroup } from './open-group.js'
 import { checkOwnState, ForeignStateError } from './own-state.js'
 import { foundersWarning } from './membership/founders-warning.js'
@@ -652,7 +654,11 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   get #storageOptions (): GroupStorageOptions {
     const { snapshots, keys, encryptAtRest } = this.options
     const { newId: randomId, reseals } = this.node
-    return { retain: snapshots.retain, randomId, log: this.log, share: this.#upkeep, reseals, ...(encryptAtRest ? { keys } : {}) }
+    const share = this.#upkeep
+    const migrateRows: GroupStorageOptions['migrateRows'] = async (slot, signal) => {
+      await migrateSlot(slot, { share, onProgress: migrationProgress(this, 'the rows that it has set aside', signal) })
+    }
+    return { retain: snapshots.retain, randomId, log: this.log, share, reseals, migrateRows, ...(encryptAtRest ? { keys } : {}) }
   }
 
   /** Leaves the marker of a deleted group among the backups. `retiredInto`: the group to which it has committed to give way. */

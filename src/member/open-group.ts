@@ -37,6 +37,7 @@ import type { Entry, MemberId } from '../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../storage/index.js'
 import type { BackupSchedule } from '../backup/schedule/backup-schedule.js'
 import type { ComparisonNotes } from './damage/comparison-notes.js'
+import { migrationProgress } from './migration-progress.js'
 import type { MachineQueries } from '../kv/local/machine-queries.js'
 import type { MachineKindGuard } from './machine-kind.js'
 import type { MemberState } from './context/member-state.js'
@@ -160,6 +161,7 @@ export class OpenGroup {
         scheduler: node.scheduler, clock: node.clock, random: node.random, budgets: node.kvBudgets,
         openingScrub: isSuspect ? undefined : node.scrubs,
         isWatched: !isSuspect && (storage.storedConfiguration?.voters.length ?? 0) >= WATCHING_VOTERS,
+        onMigration: migrationProgress(host, 'its rows'),
         onDamage: damage => { if (open !== undefined && open.#isCurrent) open.group.stopDamaged(damage) }
       })
     const clockOrigin = machine instanceof KvMachine ? await readClockOrigin(storage) : undefined

@@ -1,6 +1,6 @@
 import { keyAfter } from '../base/bytes.js'
 import type { ByteRange } from '../base/bytes.js'
-import type { OrderedStore } from './types.js'
+import type { EntryStore } from './entry-store.js'
 
 /** Maximum number of keys that one batch deletes. */
 export const KEYS_PER_BATCH = 1000
@@ -11,7 +11,7 @@ export const KEYS_PER_BATCH = 1000
  * It is not atomic, so use it only for data that nothing refers to any more. With `sync: false`, deleted records may return after a power
  * cut. Use that only for data that the next start looks for and deletes again.
  */
-export async function deleteRange (store: OrderedStore, range: ByteRange, options: { sync: boolean, signal?: AbortSignal }): Promise<void> {
+export async function deleteRange (store: EntryStore, range: ByteRange, options: { sync: boolean, signal?: AbortSignal }): Promise<void> {
   let { gte } = range
   while (true) {
     options.signal?.throwIfAborted()
@@ -27,7 +27,7 @@ export async function deleteRange (store: OrderedStore, range: ByteRange, option
 }
 
 /** Returns the first key of a range, or undefined if the range is empty. */
-export async function firstKey (store: OrderedStore, range: ByteRange & { readonly reverse?: boolean }): Promise<Uint8Array | undefined> {
+export async function firstKey (store: EntryStore, range: ByteRange & { readonly reverse?: boolean }): Promise<Uint8Array | undefined> {
   for await (const page of store.range({ ...range, limit: 1, keysOnly: true })) return page[0]?.[0]
   return undefined
 }

@@ -101,13 +101,24 @@ export function isLogOnly ({ gte, lt }: ByteRange): boolean {
 /** Returns the prefix of the keys that the state machine of a group may use. */
 export const machinePrefix = (namespace: string, slot: number): Uint8Array => text.encode(`${groupPrefix(namespace, slot)}data/`)
 
+/** Returns the prefix of the generations of the key-value machine. The number of a generation (4 bytes) and a letter follow it. */
+export const generationsPrefix = (namespace: string, slot: number): Uint8Array => text.encode(`${groupPrefix(namespace, slot)}data/r`)
+
+/** Returns the key of the record with the key-value machine's applied index. */
+export const metaKey = (namespace: string, slot: number): Uint8Array => text.encode(`${groupPrefix(namespace, slot)}data/m`)
+
+/** The letters of the parts of a generation. Up to format 6, each row was an entry of LevelDB, from `oldRows` to before `oldRowsEnd`. */
+export const GENERATION_PARTS = {
+  history: text.encode('h'), oldRows: text.encode('k'), oldRowsEnd: text.encode('o'), pages: text.encode('y'), record: text.encode('z')
+} as const
+
 /** The keys of one group, in one slot. Only the ones that each write needs are kept in memory. */
 export class KeyLayout {
   readonly log: Uint8Array
   readonly hardState: Uint8Array
   readonly #prefix: string
 
-  constructor (namespace: string, slot = 0) {
+  constructor (readonly namespace: string, readonly slot = 0) {
     this.#prefix = groupPrefix(namespace, slot)
     this.log = keptKey(this.#prefix + 'log/')
     this.hardState = keptKey(this.#prefix + 'stable/raft/hard-state')
@@ -131,6 +142,12 @@ export class KeyLayout {
   // In the alphabet, data, epochs, log and snap come before stable, and stage comes after it.
   get bulk (): ByteRange { return { gte: this.all.gte, lt: this.#key('stable/') } }
   get small (): ByteRange { return { gte: this.#key('stable/'), lt: this.all.lt } }
+
+  /** Returns whether a key is that of a page of rows. The vault does not seal these, because their segments have keys of their own. */
+  get isPage (): (key: Uint8Array) => boolean {
+    const prefix = generationsPrefix(this.namespace, this.slot)
+    return key => hasAt(key, 0, prefix) && hasAt(key, prefix.length + 4, GENERATION_PARTS.pages)
+  }
 
   logRecord (index: number): Uint8Array { return concat(this.log, u64(index)) }
 

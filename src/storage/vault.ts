@@ -3,7 +3,7 @@ import type { AtRest, Vault } from './types.js'
 /** Stores values as they are, without encryption. */
 export const plainVault: Vault = {
   put: (key, value) => ({ type: 'put', key, value }),
-  duringLargeBatch: async write => { await write() },
+  epoch: 0,
   open: (_key, stored) => stored
 }
 

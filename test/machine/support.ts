@@ -93,7 +93,7 @@ export async function contents (machine: KvMachine): Promise<Array<[string, stri
 
 /** Returns the size of the stored history of `/raft/kv`. */
 export async function historyBytes (store: OrderedStore): Promise<number> {
-  const chunks = (await collect(store.range(prefixRange(new KvKeys('/raft/kv').table(1, 'history'))))).flat()
+  const chunks = (await collect(store.range(prefixRange(new KvKeys('/raft/kv').history(1))))).flat()
   return chunks.reduce((sum, [, value]) => sum + value.length, 0)
 }
 

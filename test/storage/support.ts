@@ -18,13 +18,13 @@ export async function temporaryDirectory (): Promise<string> {
   return path
 }
 
-/** Returns the contents of a LevelDB's files by name. Skips a file that LevelDB deletes meanwhile, because it has just compacted it. */
+/** Returns the contents of the files of a data directory by their paths in it. Skips a file that LevelDB deletes meanwhile, because it has just compacted it. */
 export async function filesOf (path: string): Promise<Array<[name: string, content: Buffer]>> {
-  const files = await Promise.all((await readdir(path)).map(async (name): Promise<Array<[string, Buffer]>> => {
+  const files = await Promise.all((await readdir(path, { recursive: true })).map(async (name): Promise<Array<[string, Buffer]>> => {
     try {
       return [[name, await readFile(join(path, name))]]
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
+      if (['ENOENT', 'EISDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return []
       throw error
     }
   }))
@@ -67,7 +67,7 @@ export function gated (on: OrderedStore): { store: OrderedStore, hold: () => voi
   let held = false
   const store: OrderedStore = {
     batch: async (ops, options) => { await on.batch(ops, options) },
-    largeBatch: async (ops, options) => { await on.largeBatch(ops, options) },
+    segments: on.segments,
     rewrite: async (keys, change, options) => { await on.rewrite(keys, change, options) },
     get: async key => {
       const found = await on.get(key)

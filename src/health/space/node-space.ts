@@ -1,7 +1,7 @@
 import { LinkedSignal } from '../../base/async/signals.js'
 import { mebibytes } from '../../base/values.js'
 import { DiskFullError, messageOf } from '../../errors.js'
-import { directoryBytes, diskSize } from '../../storage/index.js'
+import { directoryBytes, diskSize, eraseOldRows, WORKING_BYTES } from '../../storage/index.js'
 import { DiskGauge } from './disk-gauge.js'
 import { Reclaimer } from './reclaimer.js'
 import { describeShortage, SpaceReports } from './space-reports.js'
@@ -16,7 +16,9 @@ import type { SpaceReportsInit } from './space-reports.js'
 
 /** The disk of a data directory: how it is measured, and how its store frees space. */
 export interface DataDisk extends
-  Pick<DiskGaugeInit, 'reserveBytes' | 'workingBytes'>, Pick<ReclaimerInit, 'store' | 'directoryBytes' | 'roundMs'> {
+  Pick<DiskGaugeInit, 'reserveBytes' | 'workingBytes'>, Pick<ReclaimerInit, 'store' | 'directoryBytes' | 'eraseOldRows' | 'roundMs'> {
+  /** Lets the rewrites of rows ask whether they may take this many bytes. */
+  readonly limitRewrites: (hasRoom: (bytes: number, isHeld: boolean) => Promise<boolean>) => void
   readonly dataDir: string
   /** Measures the disk that has `path`. Default: the data directory. */
   readonly measure: (path?: string) => Promise<DiskSize | undefined>
@@ -36,7 +38,9 @@ export function dataDisk (opened: NodeStore, reserveBytes: number | undefined, o
     dataDir, store, reserveBytes, roundMs,
     measure: async (path = dataDir) => await sizeOf(path),
     workingBytes: async () => await store.workingBytes(),
-    directoryBytes: async () => await directoryBytes(dataDir)
+    directoryBytes: async () => await directoryBytes(dataDir),
+    eraseOldRows: async signal => await eraseOldRows(store, signal),
+    limitRewrites: hasRoom => { store.segments.hasRoom = async bytes => await hasRoom(bytes, store.segments.held.bytes > 0) }
   }
 }
 
@@ -46,6 +50,8 @@ const WARNING_MS = 60_000
 const BACKUP_MARGIN = 1.25
 /** Folders whose free space differs by less share a disk. Device numbers would miss the volumes of Docker, Btrfs and ZFS. */
 const SAME_DISK_BYTES = 4 << 20
+/** Space that a fold leaves for the logs and LevelDB, however full the disk is. */
+const FOLD_MARGIN = 2 << 20
 const NO_COMPACTION: CompactionState = { running: false, phase: '', done: 0, total: 0, bytesBefore: 0, bytesAfter: 0 }
 
 /** The disk space of a node: measures it, tells other nodes of a shortage, and frees the space of deleted data. */
@@ -74,6 +80,12 @@ export class NodeSpace {
         if (!this.#reclaimer.signal.aborted) log.error('could not free the space of a state that did not fit: %s', messageOf(error))
       })
     }
+    // A fold may use the last reserve, because it frees its input. But a view keeps that input, however long the fold goes on.
+    disk.limitRewrites(async (bytes, isHeld) => {
+      if (gauge.state === 'ok' && gauge.headroom > WORKING_BYTES + bytes) return true
+      await measure()
+      return bytes <= (isHeld ? gauge.headroom : (gauge.size?.freeBytes ?? Infinity) - FOLD_MARGIN)
+    })
     this.room = {
       bytes: () => gauge.room, measure, reclaim, headroomCheck: () => gauge.headroomCheck(),
       isFull: () => gauge.state === 'full', admit: bytes => gauge.admit(bytes)

@@ -17,7 +17,10 @@ export interface ReclaimerInit extends RewriteRoomInit {
   readonly random: () => number
   readonly groups: () => readonly Group[]
   readonly store: RewriteRoomInit['store'] &
-    Pick<JournaledStore, 'compactGarbage' | 'failure' | 'findGarbage' | 'journalUsage' | 'shrinkJournal'>
+    Pick<JournaledStore, 'compactGarbage' | 'failure' | 'findGarbage' | 'journalUsage' | 'shrinkJournal'> &
+    { readonly segments: Pick<JournaledStore['segments'], 'foldAll' | 'tidy'> }
+  /** Erases the rows that a migration has moved into segments. */
+  readonly eraseOldRows: (signal: AbortSignal) => Promise<unknown>
   readonly directoryBytes: () => Promise<number>
   /** Time between two rounds. Default 30 s. */
   readonly roundMs?: number | undefined
@@ -54,7 +57,7 @@ const MAX_SEARCH_PAUSE = 3
 /** Number of times that `compact` searches for garbage. A compaction moves some of it into files that the next search finds. */
 const PASSES = 3
 
-/** Returns the space of deleted data to the file system, in rounds: first from the logs, then from the journal's files and LevelDB's. */
+/** Returns the space of deleted data to the file system, in rounds: from the logs, the journal, the segments and LevelDB, in this order. */
 export class Reclaimer {
   readonly #repeater: Repeater
   readonly #turn = new TaskLimit(1)
@@ -130,7 +133,17 @@ export class Reclaimer {
   async #reclaim (round: Round): Promise<void> {
     await this.#shrinkLogs(round)
     await this.#shrinkJournal(round)
+    await this.init.eraseOldRows(round.signal)
+    await this.#foldRows(round)
     await this.#compactInPasses(round)
+  }
+
+  /** It comes before LevelDB's turn, because small segments are values there. */
+  async #foldRows ({ urgent, now, signal, onProgress }: Round): Promise<void> {
+    const { random, store: { segments } } = this.init
+    await this.#room.make(0, signal)
+    if (now) await segments.foldAll(signal, (done, total) => onProgress?.({ phase: 'tables', done, total }))
+    else await segments.tidy({ thorough: urgent, random }, signal)
   }
 
   async #compactInPasses (round: Round): Promise<void> {

@@ -14,8 +14,8 @@ export interface RewriteRoomInit {
 }
 
 /**
- * Keeps the old files that open views hold from filling the disk. A view holds every table that a compaction replaces, so compactions take
- * space until it ends. Ending a stream is the last resort, because a slow member would never join otherwise.
+ * Keeps the old files that open views hold from filling the disk. A view holds every table and segment that a compaction or a fold
+ * replaces, so these take space until it ends. Ending a stream is the last resort, because a slow member would never join otherwise.
  */
 export class RewriteRoom {
   /** Bytes that were still held when no stream was left. Backups and scrubs hold them, so no further stream must end for them. */

@@ -13,7 +13,7 @@ export type Pages = AsyncIterable<NamedCell[]> | readonly never[]
 
 /**
  * Remembers a few ranges whose rows were deleted, so that a scan can begin behind them. Otherwise, a program that reads and deletes the
- * first keys of a prefix again and again would step over all earlier deletions each time, in the write buffer and then in LevelDB.
+ * first keys of a prefix again and again would step over all earlier deletions each time, in the write buffer and then in the segments.
  */
 export class EmptyRanges {
   #ranges: readonly EmptyRange[] = []

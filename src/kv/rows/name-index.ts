@@ -17,7 +17,7 @@ const ATTACHED = cellName('attached', new Uint8Array(0))
 export interface Region extends TableSpan { readonly prefix: string }
 
 /**
- * Keeps the names of all cells of some small regions, so that a command can read a range there without waiting for LevelDB. A region is the
+ * Keeps the names of all cells of some small regions, so that a command can read a range there without a scan of the store. A region is the
  * rows of one kind of recipe, such as `\0lock/`, or the table of attached keys. Each lock reads a range in both.
  *
  * It is only a cache: a range that it cannot answer is read from the store.

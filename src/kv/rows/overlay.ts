@@ -4,7 +4,7 @@ import { LazyMap } from '../../base/memory/lazy-collections.js'
 import { Arena } from '../../base/memory/arena.js'
 import { HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { MAX_PACKED_VALUE, packRow, unpackMetadata, unpackRow } from './packed-row.js'
-import { SortedNames } from './sorted-names.js'
+import { SortedNames, sortInSteps } from './sorted-names.js'
 import type { Steps } from '../../scheduling/steps.js'
 import type { ChangeList } from '../history/change-list.js'
 import type { KvRow, RecordTable } from '../commands/kv-types.js'
@@ -63,6 +63,9 @@ export class Overlay {
     this.#names ??= new SortedNames(this.#cells.keys())
     return this.#names.between(first, end, reverse)
   }
+
+  /** Returns the names of all cells, in order. Don't change the overlay before the steps end. */
+  sortedNames (): Steps<string[]> { return sortInSteps([...this.#cells.keys()]) }
 
   /** Returns an overlay with the same cells, and without history. */
   copyCells (): Overlay {

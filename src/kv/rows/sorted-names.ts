@@ -1,7 +1,24 @@
 import { lowerBound } from '../../base/binary-search.js'
+import type { Steps } from '../../scheduling/steps.js'
 
 /** Number of new names from which one sort is cheaper than inserting each of them. */
 const MANY_NAMES = 128
+
+/** Number of names that are sorted or merged without a pause. */
+const STEP_NAMES = 2_048
+
+/** Sorts names by merging. One call of `sort` would block the process for tens of ms. */
+export function * sortInSteps (names: string[]): Steps<string[]> {
+  if (names.length <= STEP_NAMES) return names.sort()
+  const low = yield * sortInSteps(names.slice(0, names.length >>> 1))
+  yield
+  const high = yield * sortInSteps(names.slice(low.length))
+  for (let at = 0, i = 0, j = 0; at < names.length; at++) {
+    if (at % STEP_NAMES === 0) yield
+    names[at] = j === high.length || (i < low.length && low[i] < high[j]) ? low[i++] : high[j++]
+  }
+  return names
+}
 
 /** A set of names, in order. New names are put in their place at the next lookup, so adding one costs almost nothing. */
 export class SortedNames {

@@ -1,4 +1,3 @@
-import { isBefore } from '../../base/bytes.js'
 import { corruptError } from '../../storage/damage.js'
 import { Tally } from './tally.js'
 import type { HistoryChunk } from '../history/history.js'
@@ -11,41 +10,24 @@ export interface ExpectedState {
   readonly compacted: number
   /** Revision of the newest change in the history. 0 if there is none. */
   readonly lastChange: number
-  /** Undefined for data of an older format, until its first scrub. */
+  /** Undefined for data from before format 6. */
   readonly tally: TallyValue | undefined
 }
 
 /**
- * Checks that a scan of the whole state is in order and complete. Pass it the cells table by table, and then the chunks of the history.
- * Reading has checked the checksum of each.
+ * Checks that a scan of the whole state is complete. Pass it the cells, and then the chunks of the history in order. Reading has checked
+ * the tag or the checksum of each.
  *
  * @throws StoreCorruptError from every method
  */
 export class StateCheck {
   readonly found = new Tally()
-  #last: NamedCell | undefined
-  #lastRowKey: Uint8Array | undefined
   /** Last revision of the chunk before. Undefined before the first chunk. */
   #covered: number | undefined
 
   constructor (private readonly namespace: string, readonly expected: ExpectedState) {}
 
-  cells (cells: readonly NamedCell[]): void {
-    for (const named of cells) {
-      if (this.#last?.cell.table === named.cell.table && named.name <= this.#last.name) {
-        throw corruptError(this.namespace, 'its rows are out of order')
-      }
-      this.#last = named
-      this.found.add(named.cell)
-    }
-  }
-
-  /** Like {@link cells}, for a row that is not decoded. Pass all rows in the same way. */
-  row (key: Uint8Array, modRevision: number): void {
-    if (this.#lastRowKey !== undefined && !isBefore(this.#lastRowKey, key)) throw corruptError(this.namespace, 'its rows are out of order')
-    this.#lastRowKey = key
-    this.found.addRow(key, modRevision)
-  }
+  cells (cells: readonly NamedCell[]): void { for (const { cell } of cells) this.found.add(cell) }
 
   chunk ({ after, last }: HistoryChunk): void {
     if (after !== undefined) this.#checkCovered(after)

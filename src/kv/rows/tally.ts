@@ -9,7 +9,7 @@ export type Tallied = Pick<Cell, 'row' | 'value'>
 
 /**
  * Counts the cells of a state, and adds up their hashes. Every change updates it, and it is stored with the applied index. So a scan can
- * tell whether a cell is missing, is there although it was deleted, or has an older version. The checksum of a cell shows none of these.
+ * tell whether a cell is missing, is there although it was deleted, or has an older version. The tag of a page shows none of these.
  *
  * A row counts by its key and mod revision, because a write does not read the old value. The hash is part of the data format.
  */
@@ -31,12 +31,6 @@ export class Tally implements TallyValue {
   replace (before: Tallied | undefined, cell: Cell, keyHash = hashKey(cell.table, cell.key)): void {
     if (before !== undefined) this.#count(keyHash, before, -1)
     this.#count(keyHash, cell, 1)
-  }
-
-  /** Adds cells that a scan has `found` beyond those that were `counted` when it began. */
-  adjust (counted: TallyValue, found: TallyValue): void {
-    this.count += found.count - counted.count
-    this.sum = (this.sum + found.sum - counted.sum) >>> 0
   }
 
   get value (): TallyValue { return { count: this.count, sum: this.sum } }

@@ -22,8 +22,8 @@ const MAX_WAITS = 10
 const SMALL_BYTES = 16 * 1024
 
 /**
- * Returns the size that is compared with the limits. Unpacked cells count two more times, because LevelDB copies their large values into
- * its batch and into its write buffer.
+ * Returns the size that is compared with the limits. Unpacked cells count two more times, because their large values keep their log entries
+ * in memory, and are copied into a segment.
  */
 const weightOf = ({ bytes, unpackedBytes }: Overlay): number => bytes + 2 * unpackedBytes
 

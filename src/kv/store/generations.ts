@@ -1,7 +1,4 @@
-import { prefixRange } from '../../base/bytes.js'
-import { deleteRange } from '../../storage/index.js'
-import type { KvTables } from './kv-tables.js'
-import type { OrderedStore } from '../../storage/index.js'
+import type { SlotRows } from '../../storage/index.js'
 
 /** Numbers the generations of a machine's tables, and deletes the obsolete ones. Each restore writes a new generation. */
 export class Generations {
@@ -13,8 +10,8 @@ export class Generations {
   #deleting: Promise<void> = Promise.resolve()
 
   constructor (
-    private readonly store: OrderedStore, private readonly tables: () => KvTables,
-    private readonly closing: { readonly signal: AbortSignal }, private readonly onFailure: (error: unknown) => void
+    private readonly rows: () => SlotRows, private readonly closing: { readonly signal: AbortSignal },
+    private readonly onFailure: (error: unknown) => void
   ) {}
 
   get hasUnclaimed (): boolean { return this.#unclaimed !== undefined }
@@ -44,9 +41,8 @@ export class Generations {
   /** Deletes generations in the background, one after the other. After a crash, the next start deletes what is left. */
   delete (generations: readonly number[]): void {
     if (generations.length === 0) return
-    const ranges = generations.map(generation => prefixRange(this.tables().keys.generation(generation)))
     this.#deleting = this.#deleting.then(async () => {
-      for (const range of ranges) await deleteRange(this.store, range, { sync: false, signal: this.closing.signal })
+      for (const generation of generations) await this.rows().delete(generation, this.closing.signal)
     }).catch(this.onFailure)
   }
 }

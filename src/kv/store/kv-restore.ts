@@ -1,8 +1,6 @@
-import { readAhead } from '../../base/async/read-ahead.js'
-import { mayPauseAt } from '../../scheduling/steps.js'
 import { readU64 } from '../../base/codec.js'
 import { MalformedFrameError } from '../../errors.js'
-import { joinRow } from '../rows/kv-rows.js'
+import { ROW_HEADS, segmentKey } from '../rows/kv-rows.js'
 import { LeaseTable } from '../rules/lease-table.js'
 import { decodeLease, leaseIdOf } from '../rules/leases.js'
 import { Tally } from '../rows/tally.js'
@@ -12,17 +10,12 @@ import type { TallyValue } from '../rows/tally.js'
 import type { KvTables } from './kv-tables.js'
 import type { EncodedKvItem } from './kv-snapshot.js'
 import type { Share } from '../../scheduling/scheduler.js'
-import type { StoreOp } from '../../storage/index.js'
+import type { RunWriter } from '../../storage/index.js'
 
-/** Limits of one batch that is written. */
-const BATCH_ITEMS = 1000
-const BATCH_BYTES = 1024 * 1024
-/** Bytes of changes that are gathered into chunks. */
+/** Bytes of changes that are gathered into one batch. */
 const GATHERED_BYTES = 256 * 1024
-/** Upper limit of what the numbers, the checksum, the seal and LevelDB add to an item. */
-const ITEM_OVERHEAD = 128
-
-interface Batch { readonly ops: StoreOp[], readonly maxBytes: number }
+/** Upper limit of what the key, the checksum, the seal and LevelDB add to a chunk. */
+const CHUNK_OVERHEAD = 128
 
 /** The facts about a restored generation that the machine needs. */
 export interface Restored {
@@ -34,77 +27,68 @@ export interface Restored {
   readonly tally: Tally
 }
 
+export interface RestoreOptions extends Pick<RestoreChecks, 'takeRoom'> {
+  /** The last log index in the snapshot. */
+  readonly index: number
+  readonly share: Share
+  readonly signal: AbortSignal
+}
+
+type ItemLists = AsyncIterable<readonly EncodedKvItem[]>
+
 /** Writes the items of a snapshot to the store as a new generation, beside the valid one. */
-export async function restoreInto (
-  tables: KvTables, share: Share, lists: AsyncIterable<readonly EncodedKvItem[]>, signal: AbortSignal,
-  takeRoom?: RestoreChecks['takeRoom']
-): Promise<Restored> {
-  const chunks: HistoryChunk[] = []
-  const leases = new LeaseTable()
-  const tally = new Tally()
-  let [compacted, revision] = [0, 0]
-  let fingerprint: number | undefined
-  let ops: StoreOp[] = []
-  let bytes = 0
-  let changes: Uint8Array[] = []
-  let changed = 0
-  const endChunk = (): void => {
-    if (changes.length === 0) return
+export async function restoreInto (tables: KvTables, lists: ItemLists, options: RestoreOptions): Promise<Restored> {
+  let restored: Restored | undefined
+  await tables.runs.fill(options, async writer => {
+    restored = await writeItems(tables, writer, lists, options)
+    return { ops: [], version: options.index }
+  })
+  return restored as Restored
+}
+
+async function writeItems (tables: KvTables, writer: RunWriter, lists: ItemLists, options: RestoreOptions): Promise<Restored> {
+  const { share, signal, takeRoom } = options
+  const [chunks, leases, tally] = [Array.of<HistoryChunk>(), new LeaseTable(), new Tally()]
+  let head: Pick<Restored, 'compacted' | 'fingerprint' | 'revision'> = { compacted: 0, revision: 0, fingerprint: undefined }
+  let [changes, changed] = [Array.of<Uint8Array>(), 0]
+  let writing: Promise<void> | undefined
+  // The next batch is gathered while the store writes one.
+  const writeChanges = async (): Promise<void> => {
     const put = tables.putChanges(changes, chunks.at(-1)?.last ?? 0)
-    ops.push(...put.ops)
     chunks.push(...put.chunks)
-    bytes += changed
-    changes = []
-    changed = 0
+    await writing
+    await takeRoom?.(changed + put.ops.length * CHUNK_OVERHEAD)
+    if (share.isOver) await share.turn()
+    writing = tables.parts.store.batch(put.ops, { sync: true })
+    // The error is thrown with the next batch, or at the end.
+    writing.catch(() => {})
+    ;[changes, changed] = [[], 0]
   }
-  const restore = (item: EncodedKvItem): void => {
-    switch (item.type) {
-      case 'head':
-        compacted = item.compacted
-        revision = item.revision
-        fingerprint = item.fingerprint
-        break
-      case 'row':
-        ops.push(tables.putEncodedRow(item.key, joinRow(item.key, item.numbers, item.value)))
-        tally.addRow(item.key, readU64(item.numbers, 0))
-        bytes += item.key.length + item.value.length
-        break
-      case 'record':
-        ops.push(tables.put(item))
-        tally.add(item)
-        bytes += item.key.length + item.value.length
-        if (item.table === 'lease') leases.add(leaseIdOf(item.key), decodeLease(item.value))
-        break
-      case 'change':
-        changes.push(item.encoded)
-        changed += item.encoded.length
-        if (changed >= GATHERED_BYTES) endChunk()
-    }
-  }
-  // Reading the value of an operation would seal it.
-  const batch = (): Batch => ({ ops, maxBytes: ops.reduce((sum, { key }) => sum + key.length + ITEM_OVERHEAD, bytes) })
-  async function * batches (): AsyncGenerator<Batch> {
+  try {
     for await (const items of lists) {
       signal.throwIfAborted()
-      let count = 0
+      if (share.isOver) await share.turn()
       for (const item of items) {
-        if (mayPauseAt(count++) && share.isOver) await share.turn()
-        restore(item)
-        if (ops.length < BATCH_ITEMS && bytes < BATCH_BYTES) continue
-        yield batch()
-        ops = []
-        bytes = 0
+        if (item.type === 'row') {
+          writer.add(segmentKey('row', item.key), [ROW_HEADS[item.numbers.length], item.numbers, item.value])
+          tally.addRow(item.key, readU64(item.numbers, 0))
+        } else if (item.type === 'record') {
+          writer.add(segmentKey(item.table, item.key), [item.value])
+          tally.add(item)
+          if (item.table === 'lease') leases.add(leaseIdOf(item.key), decodeLease(item.value))
+        } else if (item.type === 'change') {
+          changes.push(item.encoded)
+          if ((changed += item.encoded.length) >= GATHERED_BYTES) await writeChanges()
+        } else head = { compacted: item.compacted, revision: item.revision, fingerprint: item.fingerprint }
+        if (writer.mustPause) await writer.pause()
       }
     }
-    endChunk()
-    yield batch()
+    if (changes.length > 0) await writeChanges()
+  } finally {
+    // Also after an error, because the deletion of the generation must come after its last batch.
+    await writing
   }
-  // The next batch is encoded while the store writes one.
-  for await (const next of readAhead(batches())) {
-    await takeRoom?.(next.maxBytes)
-    await tables.writeLarge(next.ops, async () => { if (share.isOver) await share.turn() })
-  }
-  return { compacted, revision, fingerprint, chunks, leases, tally }
+  return { ...head, chunks, leases, tally }
 }
 
 /** @throws MalformedFrameError if the restored cells are not those that the sender has counted */

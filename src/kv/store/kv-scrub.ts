@@ -10,8 +10,6 @@ export type ScrubPace = (bytes: number, rows: number) => boolean | Promise<boole
 
 export interface ScrubOptions {
   readonly pace: ScrubPace
-  /** Whether to look each row up by its key, too. */
-  readonly probe?: boolean
   /** Gets all rows and records. */
   readonly digest?: StateDigest
 }
@@ -34,10 +32,10 @@ const STEP_ROWS = 64
  *
  * @throws StoreCorruptError
  */
-export async function scrubState (view: StateView, { pace, probe, digest }: ScrubOptions): Promise<boolean> {
+export async function scrubState (view: StateView, { pace, digest }: ScrubOptions): Promise<boolean> {
   const { tables, check, recent, share } = view
   for (const table of CELL_TABLES) {
-    for await (const cells of tables.pages(view, table, { probe })) {
+    for await (const cells of tables.pages(view, table)) {
       for (let from = 0; from < cells.length; from += STEP_ROWS) {
         if (share.isOver) await share.turn()
         const part = cells.slice(from, from + STEP_ROWS)

@@ -1,19 +1,18 @@
 import { mayPauseAt } from '../../scheduling/steps.js'
-import { allocateShared, byteString, concat, isBefore, isWithin, equalBytes, keyAfter, prefixEnd } from '../../base/bytes.js'
+import { concat, concatShared, isBefore, equalBytes, prefixEnd } from '../../base/bytes.js'
 import { corruptError, decodeStored } from '../../storage/damage.js'
 import { Reader, readU64, u64, Writer } from '../../base/codec.js'
-import { firstKey, KEYS_PER_BATCH } from '../../storage/index.js'
+import { KEYS_PER_BATCH } from '../../storage/index.js'
 import { decodeChanges, splitChanges } from '../history/kv-change.js'
 import {
-  CELL_TABLES, checkedRow, decodeHistoryChunk, decodeRecord, decodeRow, encodeFingerprint, encodeHistoryChunk, encodeMeta, encodeRecord,
-  encodeRow, KvKeys, RECORD_TABLES, ROW_NUMBERS
+  decodeCell, decodeHistoryChunk, decodeMeta, encodeFingerprint, encodeHistoryChunk, encodeMeta, encodeRow, KvKeys, RECORD_TABLES,
+  ROW_NUMBERS, segmentKey, segmentRange
 } from '../rows/kv-rows.js'
 import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
-import { LazyMap } from '../../base/memory/lazy-collections.js'
-import { markFreeable } from '../../base/memory/free.js'
 import { completeChunks } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
 import { KvSnapshotWriter } from './kv-snapshot.js'
+import { OldRows } from './old-rows.js'
 import type { Share } from '../../scheduling/scheduler.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { ByteRange } from '../../base/bytes.js'
@@ -21,134 +20,100 @@ import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { ReadValue } from '../history/kv-change.js'
 import type { HistoryChunk } from '../history/history.js'
 import type { ReadableLog } from '../history/logged-values.js'
-import type { KvMeta, Table } from '../rows/kv-rows.js'
+import type { KvMeta, NewMeta } from '../rows/kv-rows.js'
 import type { KvChange, KvRow } from '../commands/kv-types.js'
-import type { Cell, Layer, NamedCell, Overlay, SpanRead, TableSpan } from '../rows/overlay.js'
+import type { Cell, Layer, NamedCell, Overlay, SpanRead } from '../rows/overlay.js'
 import type { StateCheck } from '../rows/state-check.js'
-import type { OrderedStore, StoreOp, StoreSnapshot, Vault } from '../../storage/index.js'
-
-/** Size from which on a scan looks at the clock before it decodes a cell. */
-const LARGE_CELL_BYTES = 16 * 1024
+import type { OrderedStore, RowSource, RowView, Runs, SlotRows, SlotStorage, StoreOp, StoreSnapshot, Vault } from '../../storage/index.js'
 
 interface ScanOptions extends SpanRead {
   readonly withoutValues?: boolean
-  /** Whether to look each cell up by its key, too. LevelDB uses other parts of its files for that than for a scan. */
-  readonly probe?: boolean
-  /** The share in whose turns the cells are decoded. Default: it never pauses. */
+  /** The share in whose turns the cells are read. Default: it never pauses. */
   readonly share?: Share | undefined
 }
 
-/** A consistent view of the tables: a snapshot of the store, and the layers of newer cells that are not in the store yet, oldest first. */
+/** The stored rows and history at one moment. The history can be read once. */
+export interface StoredState { readonly rows: RowView, readonly history: StoreSnapshot, readonly close: () => Promise<void> }
+
+/** A consistent view of the tables: what is stored, and the layers of newer cells that are not in the store yet, oldest first. */
 export interface TableSnapshot {
-  readonly snapshot?: StoreSnapshot
+  /** Without it, nothing may be written during the read. */
+  readonly snapshot?: StoredState
   readonly layers: readonly Overlay[]
   /** The time for reading it. */
   readonly share: Share
 }
 
 /** Parts that all generations of the tables share. Without `log`, the history must not refer to log entries. */
-export interface KvTablesParts {
-  readonly namespace: string
-  readonly store: OrderedStore
-  readonly vault: Vault
-  readonly slot: number
+export interface KvTablesParts extends SlotStorage {
+  readonly rows: () => SlotRows
   readonly log?: ReadableLog | undefined
 }
 
-/** The machine's tables in the store, for one generation. This class knows the key and the encoding of each thing. */
+/** The machine's tables, for one generation: its cells in segments, and its history in LevelDB. */
 export class KvTables {
-  readonly #parts: KvTablesParts
   readonly #namespace: string
   readonly #store: OrderedStore
   readonly #vault: Vault
   /** Made when they are needed. */
   #keys: KvKeys | undefined
-  readonly #prefixes = new LazyMap<Table, Uint8Array>()
+  #historyPrefix: Uint8Array | undefined
+  #runs: Runs | undefined
 
-  constructor (parts: KvTablesParts, readonly generation: number) {
-    this.#parts = parts
+  constructor (readonly parts: KvTablesParts, readonly generation: number, private readonly oldRows?: RowSource) {
     this.#namespace = parts.namespace
     this.#store = parts.store
     this.#vault = parts.vault
   }
 
-  get keys (): KvKeys { return this.#keys ??= new KvKeys(this.#namespace, this.#parts.slot) }
+  get keys (): KvKeys { return this.#keys ??= new KvKeys(this.#namespace, this.parts.slot) }
+
+  get runs (): Runs { return this.#runs ??= this.parts.rows().of(this.generation) }
+
+  get #cells (): RowSource { return this.oldRows ?? this.runs }
 
   dropCache (): void {
-    this.#keys = undefined
-    this.#prefixes.clear()
+    this.#keys = this.#historyPrefix = undefined
+    this.#runs?.dropCache()
   }
 
   /** Returns the tables of another generation. */
-  of (generation: number): KvTables { return new KvTables(this.#parts, generation) }
+  of (generation: number): KvTables { return new KvTables(this.parts, generation) }
 
-  /** Returns the key in the store of a table's key. */
-  storeKey ({ table, key }: Pick<Cell, 'table' | 'key'>): Uint8Array {
-    const prefix = this.#prefix(table)
-    const at = allocateShared(prefix.length + key.length)
-    at.set(prefix)
-    at.set(key, prefix.length)
-    return at
+  /** @throws StoreCorruptError */
+  async readMeta (): Promise<KvMeta | undefined> {
+    const at = this.keys.meta
+    const stored = await this.#store.get(at)
+    return stored && decodeMeta(this.#namespace, stored, sealed => this.#vault.open(at, sealed))
   }
 
   /**
-   * Returns the generations that have rows in the store. It jumps from the first key of each to the next generation.
+   * Returns the tables that `meta` describes. Deletes the segments that a crash has left, once the two records have proved each other.
    *
    * @throws StoreCorruptError
    */
-  async storedGenerations (): Promise<number[]> {
-    const found: number[] = []
-    const { keys } = this
-    const { lt } = keys.all
-    for (let gte = keys.all.gte; ;) {
-      const key = await firstKey(this.#store, { gte, lt })
-      if (key === undefined) return found
-      const generation = decodeStored(this.#namespace, 'a key of its rows', () => keys.generationOf(key))
-      // A damaged file can return a key before the range, and this loop would never end.
-      if (generation <= (found.at(-1) ?? -1)) throw corruptError(this.#namespace, 'its rows are out of order')
-      found.push(generation)
-      gte = prefixEnd(keys.generation(generation))
+  async open ({ generation, applied, hasOldRows }: KvMeta): Promise<KvTables> {
+    const tables = new KvTables(this.parts, generation, hasOldRows ? new OldRows(this.parts, generation) : undefined)
+    const { runs } = tables
+    runs.load()
+    // A state that has applied nothing needs no list.
+    if (hasOldRows ? runs.version !== undefined : (runs.version ?? 0) !== applied) {
+      throw corruptError(this.#namespace, `the list of its rows is ${runs.version === undefined ? 'missing' : 'not of its applied index'}`)
     }
+    await runs.sweep()
+    return tables
   }
 
-  /**
-   * Returns the last key of a span that the store has.
-   *
-   * @throws StoreCorruptError
-   */
-  async lastKey (span: TableSpan): Promise<Uint8Array | undefined> {
-    const { gte, lt } = this.#rangeOf(span)
-    const key = await firstKey(this.#store, { gte, lt, reverse: true })
-    if (key !== undefined && !isWithin(key, { from: gte, to: lt })) throw corruptError(this.#namespace, 'its rows are out of order')
-    return key?.subarray(this.#prefix(span.table).length)
-  }
-
-  #rangeOf ({ table, from, to }: TableSpan): ByteRange {
-    const prefix = this.#prefix(table)
-    return { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
-  }
-
-  /** Returns the operation that writes a cell, or deletes it. */
-  put (cell: Cell): StoreOp {
-    const at = this.storeKey(cell)
-    if (isDeleted(cell)) return { type: 'del', key: at }
-    return this.#vault.put(at, markFreeable(cell.row !== undefined ? encodeRow(cell.row) : encodeRecord(at, cell.value as Uint8Array)))
-  }
-
-  /** Writes many operations of these tables as one synced batch, and waits for `pause` now and then. */
-  async writeLarge (ops: Iterable<StoreOp>, pause: () => Promise<void>): Promise<void> {
-    await this.#vault.duringLargeBatch(async () => { await this.#store.largeBatch(ops, { sync: true, pause }) })
-  }
-
-  /** Returns the operation that writes a row in the form of `encodeRow`. It may free `encoded`. */
-  putEncodedRow (key: Uint8Array, encoded: Uint8Array): StoreOp {
-    return this.#vault.put(this.storeKey({ table: 'row', key }), markFreeable(encoded))
+  /** @throws StoreCorruptError */
+  cell (table: Cell['table'], key: Uint8Array): Cell | undefined {
+    const stored = this.#cells.get(segmentKey(table, key))
+    return stored && decodeCell(table, key, stored)
   }
 
   /** Returns the operations that write the applied index, and the fingerprint at it. They must be in one batch. */
-  putMeta (meta: Omit<KvMeta, 'generation'>, fingerprint: Fingerprint | undefined): StoreOp[] {
+  putMeta (meta: NewMeta, fingerprint: Fingerprint | undefined): StoreOp[] {
     const { keys } = this
-    const put = this.#vault.put(keys.meta, encodeMeta({ generation: this.generation, ...meta }))
+    const put = this.#vault.put(keys.meta, encodeMeta(this.generation, meta))
     return fingerprint === undefined ? [put] : [put, this.#vault.put(keys.fingerprint, encodeFingerprint(keys.fingerprint, fingerprint))]
   }
 
@@ -176,7 +141,7 @@ export class KvTables {
   }
 
   /** Returns the start of the key of the chunk that ends with `revision`. */
-  #chunkKey (revision: number): Uint8Array { return concat(this.#prefix('history'), u64(revision)) }
+  #chunkKey (revision: number): Uint8Array { return concat(this.#history, u64(revision)) }
 
   /** Returns the key of a chunk. It has all that {@link HistoryChunk} tells, so that a list of the keys is enough to know the history. */
   #chunkAt ({ last, bytes, logged, after }: HistoryChunk): Uint8Array {
@@ -188,7 +153,7 @@ export class KvTables {
 
   #chunkOf (at: Uint8Array): HistoryChunk {
     return decodeStored(this.#namespace, 'the key of a part of its history', () => {
-      const key = new Reader(at.subarray(this.#prefix('history').length))
+      const key = new Reader(at.subarray(this.#history.length))
       const chunk = { last: key.u64(), bytes: key.u32() }
       const logged = key.left >= 16 ? { logged: { first: key.u64(), last: key.u64() } } : {}
       return { ...chunk, ...logged, after: key.left === 0 ? undefined : key.u64() }
@@ -200,11 +165,16 @@ export class KvTables {
     return (snapshot ?? this.#store).range(this.#chunkRange(revision))
   }
 
-  #chunkRange (revision: number): ByteRange { return { gte: this.#chunkKey(revision), lt: prefixEnd(this.#prefix('history')) } }
+  #chunkRange (revision: number): ByteRange { return { gte: this.#chunkKey(revision), lt: prefixEnd(this.#history) } }
 
-  /** Returns a snapshot for one read of each whole table, and of the history after `compacted`. */
-  snapshot (compacted: number): StoreSnapshot {
-    return this.#store.snapshot([...CELL_TABLES.map(table => this.#rangeOf({ table, from: NOTHING })), this.#chunkRange(compacted + 1)])
+  /** Returns what is stored now, with the history after `compacted`. */
+  snapshot (compacted: number): StoredState {
+    const [history, rows] = [this.#store.snapshot([this.#chunkRange(compacted + 1)]), this.#cells.view()]
+    const close = async (): Promise<void> => {
+      rows[Symbol.dispose]()
+      await history.close()
+    }
+    return { rows, history, close }
   }
 
   /** Returns the changes of each chunk that ends at or after `revision`. */
@@ -216,7 +186,7 @@ export class KvTables {
 
   /** Checks the checksum of each chunk that ends at or after `revision`. Returns the chunks in lists, with the bytes that were read. */
   async * checkedChunks (revision: number, view: TableSnapshot): AsyncGenerator<{ chunks: HistoryChunk[], bytes: number }> {
-    for await (const page of this.#chunkPages(revision, view.snapshot)) {
+    for await (const page of this.#chunkPages(revision, view.snapshot?.history)) {
       if (view.share.isOver) await view.share.turn()
       const bytes = page.reduce((sum, [at, stored]) => sum + this.#chunkBody(at, stored).length, 0)
       yield { chunks: page.map(([at]) => this.#chunkOf(at)), bytes }
@@ -232,7 +202,7 @@ export class KvTables {
 
   /** Loads the log entries that a chunk refers to, if there are any. */
   async #valuesOf ({ logged }: HistoryChunk): Promise<ReadValue | undefined> {
-    const { log } = this.#parts
+    const { log } = this.parts
     return logged === undefined || log === undefined ? undefined : await loadValues(log, this.#namespace, logged)
   }
 
@@ -264,18 +234,12 @@ export class KvTables {
 
   /** Returns all chunks, oldest first, without reading their changes. */
   async chunkList (): Promise<HistoryChunk[]> {
-    const prefix = this.#prefix('history')
+    const prefix = this.#history
     const found: HistoryChunk[] = []
     for await (const page of this.#store.range({ gte: prefix, lt: prefixEnd(prefix), keysOnly: true })) {
       for (const [key] of page) found.push(this.#chunkOf(key))
     }
     return found
-  }
-
-  decode (table: Cell['table'], key: Uint8Array, at: Uint8Array, stored: Uint8Array): Cell {
-    const open = (bytes: Uint8Array): Uint8Array => this.#vault.open(at, bytes)
-    if (table === 'row') return { table, key, row: decodeRow(this.#namespace, key, stored, open) }
-    return { table, key, value: decodeRecord(this.#namespace, at, stored, open) }
   }
 
   /**
@@ -285,63 +249,36 @@ export class KvTables {
   scan (layers: readonly Layer[], options: ScanOptions): AsyncGenerator<NamedCell[]> { return this.#pages(layers, options) }
 
   /** Returns all cells of a table in a snapshot. They come in lists, because each step of an asynchronous iteration takes time. */
-  pages (view: TableSnapshot, table: Cell['table'], { probe = false } = {}): AsyncGenerator<NamedCell[]> {
-    return this.#pages(view.layers, { table, from: NOTHING, probe, share: view.share }, view.snapshot)
+  pages ({ layers, share, snapshot }: TableSnapshot, table: Cell['table']): AsyncGenerator<NamedCell[]> {
+    return this.#pages(layers, { table, from: NOTHING, share }, snapshot?.rows)
   }
 
-  async * #pages (layers: readonly Layer[], options: ScanOptions, snapshot?: StoreSnapshot): AsyncGenerator<NamedCell[]> {
-    const { table, reverse, limit, withoutValues, probe, share } = options
+  async * #pages (layers: readonly Layer[], options: ScanOptions, given?: RowView): AsyncGenerator<NamedCell[]> {
+    const { table, reverse, limit, withoutValues, share } = options
     const pending = pendingCells(layers, options)
-    const prefix = this.#prefix(table)
-    const range = this.#rangeOf(options)
-    if (Buffer.compare(range.gte, range.lt) >= 0) return
+    const range = segmentRange(options)
+    if (!isBefore(range.gte, range.lt)) return
     const before = reverse === true ? (a: string, b: string) => a > b : (a: string, b: string) => a < b
-    let [next, count] = [0, 0]
+    using own = given === undefined ? this.#cells.view() : undefined
+    let next = 0
     // Every pending cell may replace a stored one.
     const most = limit === undefined ? undefined : limit + pending.length
-    for await (const page of snapshot?.range(range) ?? this.#store.range({ ...range, reverse, limit: most })) {
+    for await (const rows of (given ?? own as RowView).read({ ...range, reverse, limit: most, share })) {
       const cells: NamedCell[] = []
-      const differing: Uint8Array[] = []
-      for (const [at, stored] of page) {
-        if ((mayPauseAt(count++) || stored.length >= LARGE_CELL_BYTES) && share?.isOver === true) await share.turn()
-        const key = at.subarray(prefix.length)
+      for (const [at, stored] of rows) {
+        const key = at.subarray(1)
         // The name is needed even if nothing is pending: a running command combines these cells with its own by name.
         const name = cellName(table, key)
         while (next < pending.length && before(pending[next].name, name)) addUnlessDeleted(cells, pending[next++])
         if (next < pending.length && pending[next].name === name) addUnlessDeleted(cells, pending[next++])
         else {
-          const cell = this.decode(table, key, at, stored)
-          if (probe === true && !isSame(await this.#store.get(at), stored)) differing.push(at)
+          const cell = decodeCell(table, key, stored)
           cells.push({ name, cell: withoutValues === true ? cellWithoutValue(cell) : cell })
         }
       }
-      if (differing.length > 0) await this.#checkAgain(differing)
       yield cells
     }
     yield pending.slice(next).filter(({ cell }) => !isDeleted(cell))
-  }
-
-  /** Compares the lookups of some sorted keys with one new scan. Their values may have changed since a longer scan began. */
-  async #checkAgain (keys: readonly Uint8Array[]): Promise<void> {
-    const unseen = new Map(keys.map(at => [byteString(at), at]))
-    for await (const page of this.#store.range({ gte: keys[0], lt: keyAfter(keys[keys.length - 1]) })) {
-      for (const [at, stored] of page) {
-        if (unseen.delete(byteString(at)) && !isSame(await this.#store.get(at), stored)) await this.#checkLookup(at)
-      }
-    }
-    for (const at of unseen.values()) if (await this.#store.get(at) !== undefined) await this.#checkLookup(at)
-  }
-
-  /** Checks that a lookup and a scan agree about a key at one moment. */
-  async #checkLookup (at: Uint8Array): Promise<void> {
-    const scan = async (): Promise<Uint8Array | undefined> => {
-      for await (const page of this.#store.range({ gte: at, lt: keyAfter(at) })) return page[0][1]
-      return undefined
-    }
-    // One write may land on another thread between these three reads.
-    const [before, scanned, after] = await Promise.all([this.#store.get(at), scan(), this.#store.get(at)])
-    if (isSame(before, scanned) || isSame(after, scanned)) return
-    throw corruptError(this.#namespace, 'a row is found by a scan, but not by its key')
   }
 
   /**
@@ -351,7 +288,7 @@ export class KvTables {
    * @throws StoreCorruptError before the end, so that no snapshot or backup of a damaged state is ever complete
    */
   async * encode (
-    moment: TableSnapshot, check: StateCheck, recent: readonly EncodedHistoryChunk[], fingerprint: number | undefined
+    moment: Required<TableSnapshot>, check: StateCheck, recent: readonly EncodedHistoryChunk[], fingerprint: number | undefined
   ): AsyncGenerator<Uint8Array> {
     const { compacted, revision } = check.expected
     const { share } = moment
@@ -374,7 +311,7 @@ export class KvTables {
       last = chunk.last
       return out.take()
     }
-    for await (const page of this.#chunkPages(compacted + 1, moment.snapshot)) {
+    for await (const page of this.#chunkPages(compacted + 1, moment.snapshot.history)) {
       for (const [at, stored] of page) {
         if (share.isOver) await share.turn()
         yield * piecesOf(this.#chunkOf(at), await this.#readChunk(at, stored, splitChanges))
@@ -395,32 +332,30 @@ export class KvTables {
    * It merges the pending cells as `#pages` does, but compares the bytes of keys. `#pages` makes a name and a cell for each stored row, and
    * a snapshot needs neither.
    */
-  async * #encodeRows (view: TableSnapshot, check: StateCheck, out: KvSnapshotWriter): AsyncGenerator<Uint8Array> {
+  async * #encodeRows (view: Required<TableSnapshot>, check: StateCheck, out: KvSnapshotWriter): AsyncGenerator<Uint8Array> {
     const { snapshot, layers, share } = view
     const span = { table: 'row', from: NOTHING } as const
     const pending = pendingCells(layers, span)
-    const { length: prefixLength } = this.#prefix('row')
     let [next, rows] = [0, 0]
     const isOver = (): boolean => mayPauseAt(rows++) && share.isOver
     const add = (key: Uint8Array, encoded: Uint8Array): void => {
-      check.row(key, readU64(encoded, ROW_NUMBERS))
+      check.found.addRow(key, readU64(encoded, ROW_NUMBERS))
       out.addRow(key, encoded)
     }
     const addPending = (): void => {
       const { row } = pending[next++].cell
-      if (row !== undefined) add(row.key, encodeRow(row))
+      if (row !== undefined) add(row.key, concatShared(encodeRow(row)))
     }
-    for await (const page of (snapshot ?? this.#store).range(this.#rangeOf(span))) {
+    for await (const page of snapshot.rows.read({ ...segmentRange(span), share, isBorrowed: true })) {
       for (const [at, stored] of page) {
-        if (isOver()) await share.turn()
-        const key = at.subarray(prefixLength)
+        const key = at.subarray(1)
         while (next < pending.length && isBefore(pending[next].cell.key, key)) {
           if (isOver()) await share.turn()
           addPending()
           if (out.hasFullPiece) yield * out.take()
         }
         if (next < pending.length && equalBytes(pending[next].cell.key, key)) addPending()
-        else add(key, checkedRow(this.#namespace, key, stored, bytes => this.#vault.open(at, bytes)))
+        else add(key, stored)
         if (out.hasFullPiece) yield * out.take()
       }
     }
@@ -431,17 +366,8 @@ export class KvTables {
     }
   }
 
-  #prefix (table: Table): Uint8Array {
-    const known = this.#prefixes.get(table)
-    if (known !== undefined) return known
-    const prefix = this.keys.table(this.generation, table)
-    this.#prefixes.set(table, prefix)
-    return prefix
-  }
+  get #history (): Uint8Array { return this.#historyPrefix ??= this.keys.history(this.generation) }
 }
-
-const isSame = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
-  a === undefined || b === undefined ? a === b : equalBytes(a, b)
 
 const NOTHING = new Uint8Array(0)
 

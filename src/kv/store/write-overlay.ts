@@ -1,15 +1,13 @@
+import { runInTurns } from '../../scheduling/steps.js'
+import { newRow } from '../rows/kv-rows.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { HistoryChunk } from '../history/history.js'
-import type { KvMeta } from '../rows/kv-rows.js'
+import type { NewMeta } from '../rows/kv-rows.js'
 import type { KvTables } from './kv-tables.js'
-import type { Overlay } from '../rows/overlay.js'
+import type { Cell, Overlay } from '../rows/overlay.js'
 import type { Share } from '../../scheduling/scheduler.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
-
-/** A write with more rows or bytes than this is encoded in steps. */
-const LARGE_WRITE_ROWS = 512
-const LARGE_WRITE_BYTES = 1024 * 1024
 
 export interface OverlayWrite {
   readonly store: OrderedStore
@@ -17,7 +15,7 @@ export interface OverlayWrite {
   readonly share: Share
   readonly changes: Overlay
   /** The state after these changes. */
-  readonly meta: Omit<KvMeta, 'generation'>
+  readonly meta: NewMeta
   readonly fingerprint: Fingerprint | undefined
   /** Stored chunks that `meta.compacted` covers. The write deletes them. */
   readonly compactedChunks: readonly HistoryChunk[]
@@ -26,8 +24,8 @@ export interface OverlayWrite {
 }
 
 /**
- * Writes pending changes to the store, and deletes compacted history. The cells and the applied index are one batch, so that a restart
- * finds both or neither.
+ * Writes pending changes to the store, and deletes compacted history. The list of the new segments and the applied index are one batch,
+ * so that a restart finds both or neither.
  *
  * A long history is written before the cells, in small batches. Large batches waste memory, because glibc keeps it for each thread that
  * has written one. A crash between the batches leaves chunks that are newer than the stored revision. The next start deletes them.
@@ -46,11 +44,9 @@ export async function writeOverlay (write: OverlayWrite): Promise<void> {
     left -= bytes
     if (share.isOver) await share.turn()
   }
-  const ops = lastBatch(write, chunks)
-  const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
-  // The store pauses while it gathers the batch, before that enters its writer.
-  const pause = async (): Promise<void> => { if (share.isOver) await share.turn() }
-  await (isLarge ? tables.writeLarge(ops, pause) : store.batch([...ops], { sync: true }))
+  const names = await runInTurns(changes.sortedNames(), share)
+  const ops = [...takeChunks(tables, chunks, Infinity).ops, ...tables.putMeta(meta, write.fingerprint)]
+  await tables.runs.write(names.values().map(name => newRow(changes.get(name) as Cell)), { ops, version: meta.applied }, share)
   // The deletion comes last, because the previous state still needs these chunks. It needs no sync, because the next start repeats it.
   await tables.deleteChunks(compactedChunks, { sync: false })
 }
@@ -66,10 +62,4 @@ function takeChunks (tables: KvTables, chunks: Iterator<EncodedHistoryChunk>, mi
     bytes += encoded.body.length
   }
   return { ops, bytes }
-}
-
-function * lastBatch ({ tables, changes, meta, fingerprint }: OverlayWrite, chunks: Iterator<EncodedHistoryChunk>): Generator<StoreOp> {
-  for (const [, cell] of changes) yield tables.put(cell)
-  yield * takeChunks(tables, chunks, Infinity).ops
-  yield * tables.putMeta(meta, fingerprint)
 }

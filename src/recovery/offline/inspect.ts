@@ -1,6 +1,7 @@
 import { hex } from '../../base/bytes.js'
 import { KvMachine } from '../../kv/index.js'
 import { decodeKvSnapshot } from '../../kv/store/kv-snapshot.js'
+import { CopyOnWriteStore } from '../../storage/index.js'
 import { peerOf } from '../../wire/index.js'
 import { readStates, waitingOf } from './migration/states.js'
 import { identityOf, openExistingStore } from './node-identity.js'
@@ -8,7 +9,7 @@ import { openAsStored, readStoredGroup } from '../restore/stored-group.js'
 import { storedNamespaces } from '../restore/stored-groups.js'
 import type { StoredGroup } from '../restore/stored-group.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { NodeStore, SetAside } from '../../storage/index.js'
+import type { OrderedStore, SetAside } from '../../storage/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface InspectOptions extends AbortOptions {
@@ -58,23 +59,23 @@ export interface GroupReport {
 }
 
 /**
- * Reads and checks everything that a node keeps on disk. The node must be stopped. Like a start, it deletes what an interrupted write
- * has left behind. It changes nothing else.
+ * Reads and checks everything that a node keeps on disk. The node must be stopped. It changes no data.
  *
  * @throws StoreInUseError if the node is running; the other errors of `openNodeStore`
  */
 export async function inspectNode ({ dataDir, keys, signal }: InspectOptions): Promise<NodeReport> {
   await using store = await openExistingStore(dataDir, { signal, keepFormat: true })
+  const unchanged = new CopyOnWriteStore(store.store)
   const groups: NamespaceReport[] = []
   // A namespace that waits for its migration has no records. Opening it gives the advice.
   const waiting = waitingOf(await readStates(store.store))
   for (const namespace of [...new Set([...await storedNamespaces(store.store), ...waiting])].sort()) {
     signal?.throwIfAborted()
     try {
-      const storage = await openAsStored(store.store, namespace, keys)
+      const storage = await openAsStored(unchanged, namespace, keys)
       try {
         if (storage.identity === undefined) groups.push({ namespace, clusterId: null, setAside: storage.setAsideData })
-        else groups.push(await report(store, await readStoredGroup(storage)))
+        else groups.push(await report(unchanged, await readStoredGroup(storage)))
       } finally {
         await storage.close()
       }
@@ -86,7 +87,7 @@ export async function inspectNode ({ dataDir, keys, signal }: InspectOptions): P
   return { peer: await identityOf(store), groups }
 }
 
-async function report (store: NodeStore, group: StoredGroup): Promise<GroupReport> {
+async function report (store: OrderedStore, group: StoredGroup): Promise<GroupReport> {
   const { storage, initial, isKv } = group
   const { hardState: { term, vote, commit }, prevIndex, lastIndex, terms } = initial
   const { voters = [], outgoing = [], learners = [] } = initial.configurations.at(-1)?.configuration ?? {}
@@ -111,7 +112,7 @@ async function report (store: NodeStore, group: StoredGroup): Promise<GroupRepor
 const SESSION_KEY = 8
 
 /** Reads the whole state, which also checks it. */
-async function readKv ({ store }: NodeStore, { storage }: StoredGroup): Promise<StoredKv> {
+async function readKv (store: OrderedStore, { storage }: StoredGroup): Promise<StoredKv> {
   const machine = new KvMachine({ store, namespace: storage.namespace, vault: storage.vault, slot: storage.slot, log: storage })
   const applied = await machine.open()
   try {

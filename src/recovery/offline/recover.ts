@@ -7,7 +7,7 @@ import { policyOf } from '../../access/policy-edits.js'
 import { storedAddresses } from '../../mesh/peers/address-book.js'
 import { makeConfiguration } from '../../raft/configuration.js'
 import { isQuorum } from '../../raft/quorum.js'
-import { copyDataDirectory } from '../../storage/index.js'
+import { copyDataDirectory, CopyOnWriteStore } from '../../storage/index.js'
 import { peerOf } from '../../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
 import { countedMs } from '../restore/counted-time.js'
@@ -19,7 +19,7 @@ import { askMembers } from './ask-members.js'
 import { dataPath } from '../../storage/directory/data-path.js'
 import type { StoredGroup } from '../restore/stored-group.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { NodeStore } from '../../storage/index.js'
+import type { NodeStore, OrderedStore } from '../../storage/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface RecoverOptions extends AbortOptions {
@@ -89,7 +89,7 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
   const copy = `${resolve(dataDir)}.before-recovery-${new Date().toISOString().replaceAll(':', '-')}`
   await copyDataDirectory(dataDir, copy)
   await using store = await openExistingStore(dataDir)
-  const group = await openStoredGroup(store, namespace, keys)
+  const group = await openStoredGroup(store.store, namespace, keys)
   try {
     if (hex(clusterIdOf(group)) !== facts.clusterId) {
       throw new ConflictError(`${namespace} has changed on ${dataDir} meanwhile: begin again`)
@@ -102,24 +102,25 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
   }
 }
 
-/** Opens the group without changing its format, and closes it after `use`. */
+/** Opens the group on a view that keeps its writes in memory, and closes it after `use`. */
 async function withGroup<T> (
-  { dataDir, namespace, keys, signal }: RecoverOptions, use: (store: NodeStore, group: StoredGroup) => Promise<T>
+  { dataDir, namespace, keys, signal }: RecoverOptions, use: (store: NodeStore, group: StoredGroup, view: OrderedStore) => Promise<T>
 ): Promise<T> {
   await using store = await openExistingStore(dataDir, { signal, keepFormat: true })
-  const group = await openStoredGroup(store, namespace, keys)
+  const view = new CopyOnWriteStore(store.store)
+  const group = await openStoredGroup(view, namespace, keys)
   try {
-    return await use(store, group)
+    return await use(store, group, view)
   } finally {
     await group.storage.close()
   }
 }
 
 async function inspectForRecovery (options: RecoverOptions): Promise<RecoveryFacts> {
-  return await withGroup(options, async (store, group) => {
+  return await withGroup(options, async (store, group, view) => {
     const facts = await checkLost(options, store, group)
     // This scrubs the rows. The operator must learn of damage before confirming, and choose another node.
-    if (group.isKv) await highestRevision(store.store, group)
+    if (group.isKv) await highestRevision(view, group)
     const last = await lastEntry(group)
     const self = await identityOf(store)
     const { configuration = makeConfiguration([]) } = group.initial.configurations.at(-1) ?? {}

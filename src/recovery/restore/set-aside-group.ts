@@ -98,7 +98,6 @@ async function applyUpTo (last: number, kv: KvMachine, storage: GroupStorage, { 
   for await (const page of storedPages(storage, kv.appliedIndex + 1, last)) {
     signal?.throwIfAborted()
     await kv.apply(page)
-    await kv.flush()
     onProgress?.(kv.appliedIndex, last)
   }
   return kv.revision

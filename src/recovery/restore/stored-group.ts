@@ -11,8 +11,7 @@ import { storedNamespaces } from './stored-groups.js'
 import type { LastTime } from './counted-time.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Entry, InitialState } from '../../raft/types.js'
-import type { GroupStorage, NodeStore, OrderedStore } from '../../storage/index.js'
-import type { JournaledStore } from '../../storage/node/journaled-store.js'
+import type { GroupStorage, OrderedStore } from '../../storage/index.js'
 
 const PAGE_BYTES = 4 * 1024 * 1024
 
@@ -29,7 +28,7 @@ export interface StoredGroup {
  *
  * @throws NotFoundError if the node has no such group; EncryptionKeyError if it needs another key; StoreCorruptError if it is damaged
  */
-export async function openStoredGroup ({ store }: NodeStore, namespace: string, keys: KeyRing | undefined): Promise<StoredGroup> {
+export async function openStoredGroup (store: OrderedStore, namespace: string, keys: KeyRing | undefined): Promise<StoredGroup> {
   const storage = await openAsStored(store, namespace, keys)
   if (storage.identity === undefined) {
     await storage.close()
@@ -48,7 +47,7 @@ export async function readStoredGroup (storage: GroupStorage): Promise<StoredGro
 }
 
 /** Opens the storage of a namespace as it was stored. Opening plain data with a key would begin to encrypt it. */
-export async function openAsStored (store: JournaledStore, namespace: string, keys: KeyRing | undefined): Promise<GroupStorage> {
+export async function openAsStored (store: OrderedStore, namespace: string, keys: KeyRing | undefined): Promise<GroupStorage> {
   try {
     return await openGroupStorage(store, namespace)
   } catch (error) {

@@ -1,4 +1,3 @@
-import { raceSignal } from 'race-signal'
 import { ClosedError, EncryptionKeyError } from '../../errors.js'
 import { openSealed, SealError } from '../../crypto/index.js'
 import { equalBytes, hex } from '../../base/bytes.js'
@@ -55,8 +54,6 @@ export class SealedVault implements Vault {
   #rewriting: Promise<void> | undefined
   /** Ends with the last change of the record of epochs. Changes run one at a time. */
   #turn: Promise<void> = Promise.resolve()
-  /** Ends when all large batches that have begun have ended. */
-  #largeBatches: Promise<void> | undefined
   #unsubscribe = (): void => {}
 
   private constructor (init: SealedVaultOptions, epochs: Epoch[], plain: boolean) {
@@ -91,19 +88,16 @@ export class SealedVault implements Vault {
     return { key: this.#current.keyId, needs, plain: this.#plain, rewritten: this.#rewritten, ...failure }
   }
 
+  get epoch (): number { return this.#current.number }
+
   /** Starts to follow changes of the key ring, and to seal older records again. */
   start (): void {
+    if (this.#init.store.segments.isReadOnly) return
     this.#unsubscribe = this.#init.ring.onChange(() => { this.#ringChanged() })
     this.#ringChanged()
   }
 
   put (key: Uint8Array, value: Uint8Array): StoreOp { return new SealedPut(key, value, this.#seal) }
-
-  async duringLargeBatch (write: () => Promise<void>): Promise<void> {
-    const done = write()
-    this.#largeBatches = Promise.allSettled([this.#largeBatches, done]).then(() => {})
-    await done
-  }
 
   open (key: Uint8Array, stored: Uint8Array): Uint8Array {
     if (!isSealed(stored)) {
@@ -209,12 +203,15 @@ export class SealedVault implements Vault {
       const erase = this.#hasOtherKeys
       this.#unreadable = 0
       this.#failure = undefined
-      // After these two waits, all operations of older epochs have landed. New ones use the current epoch.
-      if (this.#largeBatches !== undefined) await raceSignal(this.#largeBatches, signal)
+      // The first epoch of the current key. A restart need not renew the segments that have got their keys since.
+      const since = (this.#epochs.findLast(({ keyId }) => keyId !== this.#current.keyId)?.number ?? 0) + 1
+      // After this wait, all operations of older epochs have landed. New ones use the current epoch.
       await store.batch([], { sync: false })
+      if (erase) await this.#renewSegments(since)
+      const { epochs: epochsKey, isPage } = keys
       const change = (key: Uint8Array, stored: Uint8Array): Uint8Array | undefined => this.#sealAgain(key, stored)
-      const bulk = await reseal(store, keys.bulk,
-        { needsRewrite: (key, stored) => !equalBytes(key, keys.epochs) && epochOf(stored) < upTo, change, signal, share, reseals })
+      const isOld = (key: Uint8Array, stored: Uint8Array): boolean => !equalBytes(key, epochsKey) && !isPage(key) && epochOf(stored) < upTo
+      const bulk = await reseal(store, keys.bulk, { needsRewrite: isOld, change, signal, share, reseals })
       // The small records come last, and are all written again, because some of them are written unsynced. Otherwise a power cut could undo
       // their newest version or a compaction, and bring back a record of an older epoch.
       const small = await reseal(store, keys.small, { needsRewrite: () => true, change, signal, share, reseals })
@@ -234,6 +231,17 @@ export class SealedVault implements Vault {
         namespace, this.#unreadable)
     }
     log('%s: all data on this node is now sealed with key %s, and needs no other key', namespace, this.#current.keyId)
+  }
+
+  async #renewSegments (since: number): Promise<void> {
+    const { store, namespace, keys: { slot }, share } = this.#init
+    const rows = await store.segments.open({ store, namespace, slot, vault: this })
+    try {
+      const onStored = (bytes: number): void => { this.#rewritten += bytes }
+      this.#unreadable += await rows.renewKeys({ since, share, onStored, signal: this.#closing.signal })
+    } finally {
+      await rows.release()
+    }
   }
 
   #sealAgain (key: Uint8Array, stored: Uint8Array): Uint8Array | undefined {

@@ -1,5 +1,6 @@
 import { readdir, stat, statfs } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
+import { SEGMENTS_FOLDER } from './store-directory.js'
 import type { StatsFs } from 'node:fs'
 
 /** Size of a file system, and the part of it that this user may still fill. */
@@ -33,13 +34,15 @@ function blockSizeOf ({ type, bsize, frsize = 0 }: BlockCounts, platform: NodeJS
   return platform !== 'linux' || bsize <= MAX_PLAUSIBLE_BLOCK || LARGE_BLOCK_TYPES.includes(type) ? bsize : USUAL_BLOCK
 }
 
-/** Returns the size of the files in a directory whose names `matches` accepts, without those in its subdirectories. */
+/** Returns the size of the files in a directory whose names `matches` accepts. Of its subdirectories, only the segments count. */
 export async function directoryBytes (path: string, matches: (name: string) => boolean = () => true): Promise<number> {
   let bytes = 0
   for (const entry of await readdir(path, { withFileTypes: true })) {
-    if (!entry.isFile() || !matches(entry.name)) continue
+    if (!matches(entry.name)) continue
     try {
-      bytes += (await stat(join(path, entry.name))).size
+      const isSegments = entry.name === SEGMENTS_FOLDER || basename(path) === SEGMENTS_FOLDER
+      if (entry.isFile()) bytes += (await stat(join(path, entry.name))).size
+      else if (entry.isDirectory() && isSegments) bytes += await directoryBytes(join(path, entry.name))
     } catch (error) {
       // The store deletes files at any time.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error

@@ -8,6 +8,8 @@ import { syncDirectory } from './sync-directory.js'
 export const PRIVATE_MODE = 0o700
 /** Directory in the root of many file systems. Only root may read it. */
 export const LOST_AND_FOUND = 'lost+found'
+/** Has the large segments of rows, in a folder for each slot of a namespace. */
+export const SEGMENTS_FOLDER = 'segments'
 /** Has the store if the data directory belongs to another user, who alone could make it private. */
 const SUBDIRECTORY = 'raftmesh-store'
 

@@ -8,6 +8,7 @@ import { RecordLog, termAt } from './record-log.js'
 import { KeyLayout } from '../keys.js'
 import { decodeHardState, decodeIdentity, decodeNamed, encodeHardState, encodeIdentity, encodeNamed } from './records.js'
 import { refuseSealed, SealedVault } from '../at-rest/sealed-vault.js'
+import { forgetOldRows } from './old-rows.js'
 import { SetAsideData } from './set-aside-data.js'
 import { Slots } from './slots.js'
 import { Snapshots } from './snapshots.js'
@@ -17,6 +18,7 @@ import { shell } from '../../base/shell.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { LogContents } from './record-log.js'
 import type { HardStateRecord } from './records.js'
+import type { MigrateRows } from './set-aside-data.js'
 import type {
   AtRest, GroupIdentity, GroupStorage, OrderedStore, SetAside, SnapshotChunk, SnapshotManifest, SnapshotStaging, StoreOp, Vault
 } from '../types.js'
@@ -35,6 +37,8 @@ export interface GroupStorageOptions extends ResealPace {
   readonly log?: Log
   /** Opens slot 0 of a namespace that is not migrated yet. Only for the migration, which fills it. */
   readonly migrating?: boolean
+  /** Without it, data that was set aside keeps the rows of an older format. */
+  readonly migrateRows?: MigrateRows
 }
 
 /**
@@ -291,7 +295,8 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
   async abandon (rejoin: Uint8Array): Promise<void> {
     if (!this.isEmpty) throw new Error(`${this.namespace} has data on this node, which must be set aside`)
     await this.close()
-    const ops = await new Slots(this.#store, this.namespace).reuse(this.slot, rejoin)
+    await this.#store.segments.deleteFiles(this.namespace, this.slot)
+    const ops = [...await new Slots(this.#store, this.namespace).reuse(this.slot, rejoin), forgetOldRows(this.namespace, this.slot)]
     for await (const page of this.#store.range({ ...this.#keys.all, keysOnly: true })) {
       for (const [key] of page) ops.push({ type: 'del', key })
     }
@@ -334,9 +339,9 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
       shell`or run "raftmesh drop-data ${namespace} --yes" on this node, and join again`, { cause: error })
   }
 
-  async #openSetAside (slots: Slots, { keys: ring, log = silentLog }: GroupStorageOptions): Promise<void> {
-    const { randomId } = this.#snapshotOptions
-    this.#setAside = await SetAsideData.open({ store: this.#store, namespace: this.namespace, slots, ring, randomId, log }, this.slot)
+  async #openSetAside (slots: Slots, { keys: ring, log = silentLog, share, migrateRows }: GroupStorageOptions): Promise<void> {
+    const [{ namespace }, { randomId }] = [this, this.#snapshotOptions]
+    this.#setAside = await SetAsideData.open({ store: this.#store, namespace, slots, ring, randomId, log, share, migrateRows }, this.slot)
   }
 
   /** Finishes a deletion that a crash interrupted. Earlier versions wrote a mark, and then deleted a removed member's data in place. */

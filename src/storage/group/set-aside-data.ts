@@ -3,23 +3,29 @@ import { ClosedError } from '../../errors.js'
 import { deleteRange } from '../delete-range.js'
 import { KeyLayout } from '../keys.js'
 import { reseal } from '../at-rest/reseal.js'
-import { SealedVault } from '../at-rest/sealed-vault.js'
+import { refuseSealed, SealedVault } from '../at-rest/sealed-vault.js'
+import { plainVault } from '../vault.js'
+import { forgetOldRows, hasOldRows } from './old-rows.js'
 import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { SealedVaultOptions } from '../at-rest/sealed-vault.js'
 import type { OldSlot, Slots } from './slots.js'
-import type { AtRest, OrderedStore, SetAside } from '../types.js'
+import type { AtRest, OrderedStore, SetAside, SlotStorage } from '../types.js'
 import type { Log } from '../../base/log.js'
+
+/** Moves the rows of a slot from LevelDB into segments. */
+export type MigrateRows = (slot: SlotStorage, signal: AbortSignal) => Promise<void>
 
 export interface SetAsideDataOptions extends Omit<SealedVaultOptions, 'keys' | 'ring'> {
   readonly slots: Slots
   /** Undefined without encryption. */
   readonly ring: KeyRing | undefined
+  readonly migrateRows?: MigrateRows | undefined
 }
 
 /**
- * The data of a namespace's earlier memberships. In the background, this class seals it with the key ring's current key, and deletes what
- * was dropped.
+ * The data of a namespace's earlier memberships. In the background, this class seals it with the key ring's current key, migrates its
+ * rows, and deletes what was dropped.
  *
  * Errors are only logged, because a member must be able to start even if this data is damaged or its key is missing.
  */
@@ -41,6 +47,7 @@ export class SetAsideData {
   /** `current`: the slot in use. Nothing was ever set aside while it is the first one. */
   static async open (init: SetAsideDataOptions, current: number): Promise<SetAsideData> {
     const data = new SetAsideData(init, current === 0 ? [] : await init.slots.old())
+    if (init.store.segments.isReadOnly) return data
     for (const { slot, incarnation } of data.#kept) {
       await data.#seal(slot).catch((error: unknown) => { data.#failed(`sealing the data of incarnation ${incarnation}`, error) })
     }
@@ -48,6 +55,11 @@ export class SetAsideData {
       data.#deletionFailure = error.message
       data.#failed('deleting old data', error)
     })
+    for (const { slot, incarnation } of data.#kept) {
+      data.#inTurn(async () => { await data.#migrate(slot) }).catch((error: unknown) => {
+        data.#failed(`migrating the rows of incarnation ${incarnation}`, error)
+      })
+    }
     return data
   }
 
@@ -110,6 +122,15 @@ export class SetAsideData {
     vault.start()
   }
 
+  async #migrate (slot: number): Promise<void> {
+    const { store, namespace, ring, migrateRows } = this.#init
+    if (migrateRows === undefined || !hasOldRows(store, namespace, slot)) return
+    if (ring === undefined) await refuseSealed(store, namespace, new KeyLayout(namespace, slot))
+    const vault = ring === undefined ? plainVault : this.#vaults.get(slot)
+    // Without a vault, its key is missing, which the log has said.
+    if (vault !== undefined) await migrateRows({ store, namespace, slot, vault }, this.#closing.signal)
+  }
+
   async #deleteDropped (): Promise<void> {
     const { store, namespace, slots } = this.#init
     for (const { slot } of this.#old.filter(({ isDropped }) => isDropped)) {
@@ -137,10 +158,12 @@ export class SetAsideData {
 }
 
 /** Deletes all records of a slot, and removes them from the files of the store. */
-export async function eraseSlot (store: OrderedStore, { all }: KeyLayout, signal: AbortSignal): Promise<void> {
+export async function eraseSlot (store: OrderedStore, { all, namespace, slot }: KeyLayout, signal: AbortSignal): Promise<void> {
+  await store.segments.deleteFiles(namespace, slot)
   const cuts = await reseal(store, all, { needsRewrite: () => false, change: () => undefined, signal })
   // Synced, because nothing looks for this data once its slot is forgotten.
   await deleteRange(store, all, { sync: true, signal })
   // Until then, LevelDB still has the deleted records in its files.
   for (let i = 1; i < cuts.length; i++) await store.compact({ gte: cuts[i - 1], lt: cuts[i] }, { signal })
+  if (hasOldRows(store, namespace, slot)) await store.batch([forgetOldRows(namespace, slot)], { sync: true })
 }

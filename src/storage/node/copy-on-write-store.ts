@@ -1,4 +1,5 @@
 import { concat } from '../../base/bytes.js'
+import { SegmentStore } from '../segments/segment-store.js'
 import { MemoryOrderedStore } from './memory-store.js'
 import { RangeSnapshot } from './range-snapshot.js'
 import type { ByteRange } from '../../base/bytes.js'
@@ -13,15 +14,18 @@ const DELETED = new Uint8Array(0)
 const valueOf = (change: Uint8Array): Uint8Array | undefined => change.length === 0 ? undefined : change.subarray(WRITTEN.length)
 
 /**
- * A view of a store that keeps all its own writes in memory. Opening a group cleans up and begins an epoch of encryption, and applying its
- * log writes rows. On this view, none of that reaches the disk.
+ * A view of a store that keeps all its own writes in memory. Opening a group cleans up and begins an epoch of encryption. On this view,
+ * none of that reaches the disk. Its segments are only read, so a key-value machine keeps what it applies in its write buffer.
  *
  * The keys that it reads must not change in the original meanwhile.
  */
 export class CopyOnWriteStore implements OrderedStore {
+  readonly segments: SegmentStore
   readonly #changes = new MemoryOrderedStore()
 
-  constructor (private readonly original: Pick<OrderedStore, 'failure' | 'getNow' | 'onFailure' | 'range'>) {}
+  constructor (private readonly original: Pick<OrderedStore, 'failure' | 'getNow' | 'onFailure' | 'range' | 'segments'>) {
+    this.segments = new SegmentStore(original.segments.files, { isReadOnly: true })
+  }
 
   get failure (): Error | undefined { return this.original.failure }
 
@@ -32,8 +36,6 @@ export class CopyOnWriteStore implements OrderedStore {
     // The store in memory keeps a record of each unsynced batch, to undo it.
     await this.#changes.batch(changes, { sync: true })
   }
-
-  async largeBatch (ops: Iterable<StoreOp>): Promise<void> { await this.batch([...ops]) }
 
   async rewrite (keys: readonly Uint8Array[], change: (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined): Promise<void> {
     await this.batch([])

@@ -28,6 +28,8 @@ export class LossCheck {
     if (where === 'unmounted') return { is: 'lost', what: 'is on another file system now, as after an unmount' }
     const deleted = await this.journal.deletedFile()
     if (deleted !== undefined) return { is: 'lost', what: `has lost its ${deleted}` }
+    const segment = this.level.files.deletedFile()
+    if (segment !== undefined) return { is: 'lost', what: `has lost its file ${segment}` }
     if (where === 'gone') return { is: 'moved' }
     const missing = await this.#missing()
     // A listing may miss a file that is being replaced, so only the same finding twice counts.

@@ -1,16 +1,17 @@
 import { lowerBound } from '../../base/binary-search.js'
 import { ClosedError, StorePoisonedError } from '../../errors.js'
 import { byteString, copyOf } from '../../base/bytes.js'
+import { MemoryFiles } from '../segments/memory-files.js'
+import { SegmentStore } from '../segments/segment-store.js'
 import { checkOps } from './check-ops.js'
 import { RangeSnapshot } from './range-snapshot.js'
 import type { ByteRange } from '../../base/bytes.js'
+import type { FileChange } from '../segments/memory-files.js'
+import type { SegmentSizes } from '../segments/segment-builder.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
 
-/** Number of operations that a large batch takes without a pause. */
-const PART_OPS = 256
-
-/** A batch as {@link MemoryOrderedStore.history} keeps it. */
-export interface RecordedBatch { readonly ops: readonly StoreOp[], readonly sync: boolean }
+/** A batch as {@link MemoryOrderedStore.history} keeps it. A change of the files counts as an unsynced batch without operations. */
+export interface RecordedBatch { readonly ops: readonly StoreOp[], readonly sync: boolean, readonly files?: FileChange }
 
 export interface MemoryStoreOptions {
   /** Runs before each batch lands, in order. A promise delays this batch and those after it. A throw makes the write fail. */
@@ -19,6 +20,8 @@ export interface MemoryStoreOptions {
   record?: boolean
   /** Number of entries in one page of a range. Default 64. */
   pageEntries?: number
+  /** Default: those of a node. */
+  segmentSizes?: SegmentSizes
 }
 
 interface Row { readonly key: Uint8Array, readonly value: Uint8Array }
@@ -54,6 +57,15 @@ class Rows {
  * `crash` simulates a process that dies. {@link MemoryOrderedStore.replay} builds any state that a power cut may leave.
  */
 export class MemoryOrderedStore implements OrderedStore {
+  readonly files = new MemoryFiles({
+    assertUsable: () => { this.#assertUsable() },
+    write: async files => {
+      this.#assertUsable()
+      await this.#inTurn(async () => { await this.#write({ ops: [], sync: false, files }) })
+    }
+  })
+
+  readonly segments: SegmentStore
   readonly #options: MemoryStoreOptions
   readonly #listeners: Array<(error: Error) => void> = []
   readonly history: RecordedBatch[] = []
@@ -67,6 +79,7 @@ export class MemoryOrderedStore implements OrderedStore {
 
   constructor (options: MemoryStoreOptions = {}) {
     this.#options = options
+    this.segments = new SegmentStore(this.files, { sizes: options.segmentSizes, secret: new Uint8Array(32) })
   }
 
   /** Returns a store in which these batches are durable. */
@@ -74,6 +87,7 @@ export class MemoryOrderedStore implements OrderedStore {
     const store = new MemoryOrderedStore(options)
     for (const batch of batches) store.#land(batch)
     store.#undo = []
+    store.files.syncAll()
     return store
   }
 
@@ -89,9 +103,12 @@ export class MemoryOrderedStore implements OrderedStore {
   /**
    * Returns the store as it is after the process or the machine dies: with all synced batches, and the first `keep` of the unsynced ones
    * after them. This store is closed from then on, and writes that are still running have no effect.
+   *
+   * @param keepsFiles - whether the unsynced changes of the files last
    */
-  crash (keep = 0): MemoryOrderedStore {
+  crash (keep = 0, keepsFiles = false): MemoryOrderedStore {
     const next = new MemoryOrderedStore(this.#options)
+    next.files.takeOver(this.files, keepsFiles)
     next.#rows = this.#rows.clone()
     for (const undo of this.#undo.slice(keep).reverse()) {
       for (const [key, row] of undo.slice().reverse()) next.#rows.set(key, row)
@@ -107,16 +124,6 @@ export class MemoryOrderedStore implements OrderedStore {
       sync, ops: ops.map(op => op.type === 'put' ? { ...op, key: copyOf(op.key), value: copyOf(op.value) } : { ...op, key: copyOf(op.key) })
     }
     await this.#inTurn(async () => { await this.#write(batch) })
-  }
-
-  async largeBatch (ops: Iterable<StoreOp>, { sync, pause }: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
-    const taken: StoreOp[] = []
-    for (const op of ops) {
-      // Reading the value seals it now, as in LevelDB's store.
-      taken.push(op.type === 'put' ? { type: 'put', key: op.key, value: op.value } : op)
-      if (taken.length % PART_OPS === 0) await pause()
-    }
-    await this.batch(taken, { sync })
   }
 
   async rewrite (
@@ -200,6 +207,7 @@ export class MemoryOrderedStore implements OrderedStore {
   }
 
   #land (batch: RecordedBatch): void {
+    if (batch.files !== undefined) this.files.land(batch.files)
     const undo: Array<[string, Row | undefined]> = []
     for (const op of batch.ops) {
       const key = byteString(op.key)

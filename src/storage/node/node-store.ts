@@ -15,16 +15,19 @@ import { firstKey } from '../delete-range.js'
 import { assertLevelUnlocked, inUseError } from '../directory/directory-lock.js'
 import { lockAfterOwner, removeStoppingMark, writeStoppingMark } from '../directory/stopping-mark.js'
 import { damagedDirectory, describe, DirectoryLostError, diskError, levelCode } from '../directory/disk-errors.js'
+import { diskSize } from '../directory/disk-usage.js'
 import { Journal } from './journal/journal.js'
 import { JournaledStore } from './journaled-store.js'
 import { GROUPS, isOfLog, nodeKey } from '../keys.js'
 import { currentManifest } from './level-files/check.js'
 import { DamagedRows } from './level-files/damaged-rows.js'
 import { writeStopMark } from './level-files/stop-mark.js'
+import { withoutOldNames } from './level-files/old-names.js'
 import { LevelOrderedStore } from './level-store.js'
 import { LossCheck } from './loss-check.js'
 import { isVolumeEntry, prepareStoreDirectory } from '../directory/store-directory.js'
 import { keepOwnerOfDatabase, makeFolder } from '../directory/folder-owner.js'
+import { eraseOldRows, markOldRows } from '../group/old-rows.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { Duration } from '../../base/values.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
@@ -36,12 +39,12 @@ import type { OrderedStore, StoreOp } from '../types.js'
  * Version of everything in the database. Increase it when an older version of raftmesh would misread new data, or this one old data. Format
  * 1 took log indexes for revisions. Format 2 had logs in LevelDB, and is converted.
  */
-const FORMAT = 6
+const FORMAT = 7
 /**
  * Earlier formats that can be read as they are. Format 3 had no checkpoints. Format 4 wrote history and rows in one batch. Format 5 had no
- * digest of the rows.
+ * digest of the rows. Up to format 6, rows were entries of LevelDB: each namespace moves them into segments when it opens.
  */
-const READABLE_FORMATS = ['raftmesh 3', 'raftmesh 4', 'raftmesh 5']
+const READABLE_FORMATS = ['raftmesh 3', 'raftmesh 4', 'raftmesh 5', 'raftmesh 6']
 const FORMAT_KEY = nodeKey('format')
 const formatRecord = (format: number): StoreOp => ({ type: 'put', key: FORMAT_KEY, value: utf8Bytes(`raftmesh ${format}`) })
 /** Exists while a database of format 2 is being converted. */
@@ -54,16 +57,10 @@ const PEER_KEY = nodeKey('peer-id')
  */
 const WRITE_BUFFER_BYTES = 8 * 1024 * 1024
 
-/**
- * Maximum number of LevelDB's tables that stay open, which is enough for 8 GB. With its default of 1,000, a write to one of ten million
- * keys takes LevelDB twice the CPU time. LevelDB uses at most a fifth of the process's file descriptors for them.
- */
-const OPEN_TABLES = 4_096
-
 /** Codes of `mkdir` for a path that cannot be a directory. */
 const BAD_PATH = ['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG', 'ELOOP', 'EINVAL', 'ERR_INVALID_ARG_VALUE']
 
-const DATA_FILE = /^(\d+\.(log|ldb|sst)|journal-\d+)$/
+const DATA_FILE = /^(\d+\.(log|ldb|sst)|journal-\d+|segments)$/
 /** Files that LevelDB leaves if it is interrupted while it creates a database. */
 const LEVELDB_FILE = /^(LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.dbtmp)$/
 const FIRST_CURRENT = 'MANIFEST-000001\n'
@@ -143,13 +140,14 @@ export class NodeStore implements AsyncDisposable {
       if (options.waitForDataDir !== undefined && existsSync(join(path, 'CURRENT'))) await assertLevelUnlocked(path)
       await removeStoppingMark(path)
       const damage = await DamagedRows.open(path, { signal: options.signal, onProgress: (options as OpenOptions)[ON_CHECKED] })
-      level = await openLevel(path)
+      level = FOR_NODE in options ? await withoutOldNames(path, openLevel) : await openLevel(path)
       await keepOwnerOfDatabase(path)
       const inLevel = new LevelOrderedStore(level, damage, lock.flushDrive)
       // Before the journal is opened, because a directory that is refused must stay as its own version left it.
       await checkFormat(inLevel, path, keepFormat)
+      const raise = keepFormat ? [] : await formatChange(inLevel, path)
       journal = await Journal.open(path)
-      if (!keepFormat) await raiseFormat(inLevel)
+      if (raise.length > 0) await inLevel.batch(raise, { sync: true })
       await finishConversion(inLevel, journal)
       const store = await JournaledStore.open(inLevel, journal, path)
       const manifest = await currentManifest(path)
@@ -265,11 +263,24 @@ export async function openNodeStore (dataDir: string, options?: NodeStoreOptions
   // The whole attempt is repeated, because only LevelDB notices an owner in another container.
   for (const endsAt = performance.now() + waitMs; ; await pause(RETRY_MS)) {
     try {
-      return await NodeStore.open(path, { ...options, [FOR_NODE]: true } as OpenOptions)
+      return await openForNode(path, { ...options, [FOR_NODE]: true })
     } catch (error) {
       if (!(error instanceof StoreInUseError) || performance.now() >= endsAt) throw error
     }
   }
+}
+
+/** Finishes an erasure of old rows that a stop has interrupted. Only the next opening removes their names from LevelDB's own records. */
+async function openForNode (path: string, options: OpenOptions): Promise<NodeStore> {
+  const node = await NodeStore.open(path, options)
+  try {
+    if (!await eraseOldRows(node.store, options.signal ?? new AbortController().signal)) return node
+  } catch (error) {
+    await node.close()
+    throw error
+  }
+  await node.close()
+  return await NodeStore.open(path, options)
 }
 
 /** Throws unless this version can use the database. An empty one gets the current format. */
@@ -293,16 +304,18 @@ function otherFormat (path: string, version: number): StoreIdentityError {
     `This version uses format ${FORMAT}, and has changed nothing: ${advice}`)
 }
 
-/** Gives a database of format 2 to 5 the current format. Older versions refuse it from then on. */
-async function raiseFormat (level: LevelOrderedStore): Promise<void> {
-  const format = await level.get(FORMAT_KEY)
-  if (format === undefined) return
+/**
+ * Returns the operations that give a database of format 2 to 6 the current format. Older versions refuse it from then on.
+ *
+ * @throws DiskFullError if the disk has no room to migrate the rows
+ */
+async function formatChange (level: LevelOrderedStore, path: string): Promise<StoreOp[]> {
+  const format = await level.get(FORMAT_KEY) as Uint8Array
   const text = new TextDecoder().decode(format)
-  if (text === 'raftmesh 2') {
-    // The format changes first. After a crash, the old version would otherwise start without the votes that were already moved.
-    await level.batch([formatRecord(FORMAT), { type: 'put', key: CONVERTING_KEY, value: format }], { sync: true })
-  }
-  if (READABLE_FORMATS.includes(text)) await level.batch([formatRecord(FORMAT)], { sync: true })
+  if (text === `raftmesh ${FORMAT}`) return []
+  const marks = await markOldRows(level, path, (await diskSize(path))?.freeBytes ?? Infinity)
+  // The format changes first. After a crash, the old version would otherwise start without the votes that were already moved.
+  return [formatRecord(FORMAT), ...marks, ...text === 'raftmesh 2' ? [{ type: 'put', key: CONVERTING_KEY, value: format } as const] : []]
 }
 
 /** Moves the logs of a database that had format 2 into the journal. */
@@ -355,7 +368,7 @@ async function undoUnfinishedCreation (path: string): Promise<void> {
 
 async function openLevel (path: string): Promise<RootLevel> {
   const level: RootLevel = new Level<Uint8Array, Uint8Array>(path,
-    { keyEncoding: 'view', valueEncoding: 'view', writeBufferSize: WRITE_BUFFER_BYTES, maxOpenFiles: OPEN_TABLES })
+    { keyEncoding: 'view', valueEncoding: 'view', writeBufferSize: WRITE_BUFFER_BYTES })
   try {
     await level.open()
     return level

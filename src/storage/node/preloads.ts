@@ -33,8 +33,6 @@ export class Preloads {
     return undefined
   }
 
-  clear (): void { this.#all.clear() }
-
   /** Forgets the ranges that a write changes. */
   changed (ops: ReadonlyArray<Pick<StoreOp, 'key'>>): void {
     if (this.#all.size === 0) return

@@ -13,7 +13,7 @@ export const FREE = { ok: 20 * RESERVE, short: RESERVE / 2, full: RESERVE / 8 }
 const WRITE_MS = 20
 
 /** A simulated store has no files, so only its logs can shrink. The story decides how much space is free. */
-const NO_FILES: DataDisk['store'] = {
+const NO_FILES: Omit<DataDisk['store'], 'segments'> = {
   failure: undefined,
   journalUsage: { fileBytes: 0, liveBytes: 0, writtenBytes: 0 },
   shrinkJournal: async () => {},
@@ -29,11 +29,14 @@ export type BackupFiles = Map<string, readonly Uint8Array[]>
 /** Returns the disk of the current process of a node, and its way to the places of backups. */
 export function simulatedStorage (world: World, node: SimNode): NodeStorage {
   const { alive: life } = node
+  const store = node.disk.open(life)
   return {
-    store: node.disk.open(life),
+    store,
     disk: {
       dataDir: node.name,
-      store: NO_FILES,
+      store: { ...NO_FILES, segments: store.segments },
+      eraseOldRows: async () => {},
+      limitRewrites: hasRoom => { store.segments.hasRoom = async bytes => await hasRoom(bytes, store.segments.held.bytes > 0) },
       reserveBytes: RESERVE,
       measure: async () => node.freeBytes === undefined ? undefined : { freeBytes: node.freeBytes, totalBytes: 2 * FREE.ok },
       workingBytes: async () => 0,

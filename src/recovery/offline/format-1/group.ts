@@ -3,7 +3,7 @@ import { hex } from '../../../base/bytes.js'
 import { EncryptionKeyError, StoreCorruptError } from '../../../errors.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { decodeEpochs } from '../../../storage/at-rest/epochs.js'
-import { KeyLayout, openGroupStorage } from '../../../storage/index.js'
+import { CopyOnWriteStore, KeyLayout, openGroupStorage } from '../../../storage/index.js'
 import { convertCommand, isOldCommand } from './commands.js'
 import { kvItems, readKvMeta } from './kv.js'
 import type { MachineKind, Predecessor } from '../migration/types.js'
@@ -115,7 +115,7 @@ function withoutWrites (store: OrderedStore): OrderedStore {
   const discard = async (): Promise<void> => {}
   return {
     batch: discard,
-    largeBatch: discard,
+    segments: new CopyOnWriteStore(store).segments,
     rewrite: discard,
     compact: discard,
     close: discard,

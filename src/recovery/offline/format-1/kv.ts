@@ -1,5 +1,6 @@
-import { prefixRange, utf8Bytes } from '../../../base/bytes.js'
-import { decodeRecord, decodeRow, KvKeys } from '../../../kv/rows/kv-rows.js'
+import { utf8Bytes } from '../../../base/bytes.js'
+import { CELL_TABLES, decodeRow, KvKeys, segmentRange } from '../../../kv/rows/kv-rows.js'
+import { OldRows } from '../../../kv/store/old-rows.js'
 import { decodeStored } from '../../../storage/damage.js'
 import { Reader, verifyChecksum } from '../../../base/codec.js'
 import { convertValue } from './config-values.js'
@@ -8,7 +9,6 @@ import type { GroupStorage, OrderedStore } from '../../../storage/index.js'
 
 const META = 2
 const META_CONTEXT = utf8Bytes('kv-meta')
-const TABLES = ['row', 'lease', 'attached', 'answer'] as const
 
 /** The valid generation of the tables, and the last log index whose changes are in them. That index is also the last revision. */
 export interface OldKvMeta { readonly generation: number, readonly applied: number }
@@ -29,14 +29,13 @@ export async function * kvItems (store: OrderedStore, { namespace, vault }: Grou
   const revision = meta?.applied ?? 0
   yield [{ type: 'head', compacted: revision, revision }]
   if (meta === undefined) return
-  for (const table of TABLES) {
-    const prefix = new KvKeys(namespace).table(meta.generation, table)
-    for await (const page of store.range(prefixRange(prefix))) {
+  const rows = new OldRows({ store, namespace, slot: 0, vault }, meta.generation).view()
+  for (const table of CELL_TABLES) {
+    for await (const page of rows.read(segmentRange({ table, from: new Uint8Array(0) }))) {
       yield page.map(([at, stored]): KvItem => {
-        const key = at.subarray(prefix.length)
-        const open = (bytes: Uint8Array): Uint8Array => vault.open(at, bytes)
-        if (table !== 'row') return { type: 'record', table, key, value: decodeRecord(namespace, at, stored, open) }
-        const row = decodeRow(namespace, key, stored, open)
+        const key = at.subarray(1)
+        if (table !== 'row') return { type: 'record', table, key, value: stored }
+        const row = decodeRow(key, stored)
         return { type: 'row', row: { ...row, value: convertValue(key, row.value) } }
       })
     }

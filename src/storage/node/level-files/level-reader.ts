@@ -2,7 +2,7 @@ import { MAX_VARINT_BYTES, readVarint, varintEnd } from '../../../base/varint.js
 import { CodecError, Reader } from '../../../base/codec.js'
 
 /** Bytes that LevelDB adds to each key in its files: a sequence number, and whether the key is deleted. */
-const KEY_SUFFIX = 8
+export const KEY_SUFFIX = 8
 
 /** Reads the encodings of LevelDB's files. */
 export class LevelReader extends Reader {

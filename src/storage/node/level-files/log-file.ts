@@ -1,4 +1,4 @@
-import { concat } from '../../../base/bytes.js'
+import { concat, concatAll } from '../../../base/bytes.js'
 import { CodecError } from '../../../base/codec.js'
 import { CRC_32C, differInOneBit, hasBlankSector, hasFlippedBit } from '../../flipped-bit.js'
 import { levelChecksum, unmask } from './checksum.js'
@@ -9,7 +9,7 @@ const BLOCK = 32 * 1024
 const HEADER = 7
 const LENGTH_OFFSET = 4
 const TYPE_OFFSET = 6
-const [FULL, FIRST, LAST] = [1, 2, 4]
+const [FULL, FIRST, MIDDLE, LAST] = [1, 2, 3, 4]
 
 /**
  * Returns the records of a file in LevelDB's log format, which the `.log` files and the MANIFEST have. LevelDB itself skips a damaged
@@ -41,6 +41,26 @@ export function * readLogFile (file: Buffer, mayBeTorn: boolean, onHole?: () => 
     yield fragments.length === 1 ? fragments[0] : concat(...fragments)
     fragments = []
   }
+}
+
+/** Returns a file in LevelDB's log format that has these records. */
+export function writeLogFile (records: Iterable<Uint8Array>): Uint8Array {
+  const parts: Uint8Array[] = []
+  let size = 0
+  for (const record of records) {
+    for (let at = 0, isFirst = true; isFirst || at < record.length; isFirst = false) {
+      const padding = BLOCK - size % BLOCK < HEADER ? BLOCK - size % BLOCK : 0
+      const data = record.subarray(at, at += BLOCK - (size + padding) % BLOCK - HEADER)
+      const isLast = at >= record.length
+      const fragment = Buffer.concat([new Uint8Array(HEADER), data])
+      fragment.writeUInt16LE(data.length, LENGTH_OFFSET)
+      fragment[TYPE_OFFSET] = isFirst ? isLast ? FULL : FIRST : isLast ? LAST : MIDDLE
+      fragment.writeUInt32LE(levelChecksum(fragment.subarray(TYPE_OFFSET)))
+      parts.push(new Uint8Array(padding), fragment)
+      size += padding + fragment.length
+    }
+  }
+  return concatAll(parts)
 }
 
 /** Returns whether a record begins after the unreadable one at `from`. Further parts of that one do not count. */

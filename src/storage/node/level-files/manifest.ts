@@ -1,5 +1,6 @@
+import { concatAll } from '../../../base/bytes.js'
 import { CodecError } from '../../../base/codec.js'
-import { LevelReader, userKey } from './level-reader.js'
+import { KEY_SUFFIX, LevelReader, userKey } from './level-reader.js'
 
 /** A table file that belongs to the database. */
 export interface Table {
@@ -15,6 +16,8 @@ export interface Manifest {
   /** Number of the oldest `.log` file whose batches are not in a table yet. 0 if there is none. */
   readonly firstLog: number
   readonly tables: readonly Table[]
+  /** The keys at which the compactions of the levels have ended, in all records. */
+  readonly compactPointers: readonly Uint8Array[]
 }
 
 /** The fields of a record (version_edit.cc). */
@@ -30,13 +33,15 @@ const Field = {
 export function readManifest (records: Iterable<Uint8Array>): Manifest {
   let firstLog = 0
   const tables = new Map<number, Table>()
+  const compactPointers: Uint8Array[] = []
   for (const record of records) {
     for (const reader = new LevelReader(record); reader.left > 0;) {
       const field = reader.varint()
       // These begin with a level of the tree.
       if (field === Field.compactPointer || field === Field.deletedFile || field === Field.newFile) reader.varint()
       switch (field) {
-        case Field.comparator: case Field.compactPointer: reader.slice(); break
+        case Field.comparator: reader.slice(); break
+        case Field.compactPointer: compactPointers.push(userKey(reader.slice())); break
         case Field.nextFile: case Field.lastSequence: case Field.previousLog: reader.varint(); break
         case Field.logNumber: firstLog = reader.varint(); break
         // A record that moves a table to another level deletes it first.
@@ -50,7 +55,16 @@ export function readManifest (records: Iterable<Uint8Array>): Manifest {
       }
     }
   }
-  return { firstLog, tables: [...tables.values()] }
+  return { firstLog, tables: [...tables.values()], compactPointers }
+}
+
+const LEVELS = 7
+
+/** Returns a record that lets the next compaction of each level begin at its first table. */
+export function resetCompactPointers (): Uint8Array {
+  // The empty key, with sequence number 0.
+  const key = new Uint8Array(KEY_SUFFIX)
+  return concatAll(Array.from({ length: LEVELS }, (_, level) => Uint8Array.of(Field.compactPointer, level, key.length, ...key)))
 }
 
 /** Returns the name of a numbered file of LevelDB. */

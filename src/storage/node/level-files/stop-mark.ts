@@ -1,9 +1,10 @@
-import { open, readdir, readFile } from 'node:fs/promises'
+import { open, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../../base/bytes.js'
 import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../../base/codec.js'
 import { syncFile } from '../../../base/file-handles.js'
 import { replaceFile } from '../../directory/replace-file.js'
+import { syncDirectory } from '../../directory/sync-directory.js'
 import { readLogFile } from './log-file.js'
 
 const NAME = 'STOPPED'
@@ -48,6 +49,12 @@ export async function readStopMark (path: string, names: readonly string[], mani
     if (!(error instanceof CodecError)) throw error
   }
   return sizes.has(manifest) ? sizes : new Map()
+}
+
+/** Makes the next start check the files as after a crash. */
+export async function deleteStopMark (path: string): Promise<void> {
+  await rm(join(path, NAME), { force: true })
+  await syncDirectory(path)
 }
 
 function isComplete (file: Buffer): boolean {
