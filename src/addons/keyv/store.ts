@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events'
 import { printAs } from '../../base/print-as.js'
 import { checkBoolean, checkOptions, describe, quote } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
+import { deletePrefix } from '../../recipes/shared/bulk-writer.js'
 import { checkHandle } from '../../recipes/shared/check-handle.js'
 import { checkName } from '../../recipes/shared/names.js'
 import { MAX_KEY_TTL } from '../../base/size-limits.js'
@@ -102,10 +103,7 @@ export class RaftmeshStore extends EventEmitter {
   async clear (): Promise<void> {
     const prefix = this.#keyOf('')
     if ((this.#namespace ?? '') === '' || this.#isShared) await this.#checkOwn(prefix)
-    for (;;) {
-      const { deleted } = await this.#handle.deleteRange({ prefix, limit: CLEAR_STEP })
-      if (deleted < CLEAR_STEP) return
-    }
+    await deletePrefix(this.#handle, prefix, { limit: CLEAR_STEP })
   }
 
   /** Iterates over the keys of Keyv's namespace with their stored text. */

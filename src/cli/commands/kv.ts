@@ -4,14 +4,15 @@ import { checkJsonShape } from '../../base/json-limits.js'
 import { JsonSource } from '../../base/json-source.js'
 import { MAX_RANGE_DELETE } from '../../kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../../kv/commands/txn-codec.js'
+import { deletePrefix } from '../../recipes/shared/bulk-writer.js'
 import { UsageError } from '../usage-error.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { keyEntry, keyLine, printData, printLines, table, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withTime } from '../times.js'
 import { withClient } from '../with-client.js'
-import type { Command, DataContext, Handler, OptionSpec, Parsed } from '../command.js'
-import type { Consistency, Deleted, KeyValue, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
+import type { Command, Handler, OptionSpec, Parsed } from '../command.js'
+import type { Consistency, Row, Txn, TxnOperationResult } from '../../recipes/key-value.js'
 
 const KEYS_PAGE = 1_000
 
@@ -62,23 +63,15 @@ function metaOf ({ value, version, createRevision, modRevision, lease }: Row): P
   return { value, version, createRevision, modRevision, ...(lease === 0 ? {} : { lease }) }
 }
 
-/** Deletes the keys with a prefix, in as many commands as they need. It reports each step, because a later one may fail. */
-async function deletePrefix (client: KeyValue, prefix: string, { signal, output, json }: DataContext): Promise<Deleted> {
-  for (let deleted = 0; ;) {
-    const step = await client.deleteRange({ prefix, limit: MAX_RANGE_DELETE, signal })
-    deleted += step.deleted
-    if (step.deleted < MAX_RANGE_DELETE) return { revision: step.revision, deleted }
-    output.err(json ? toJson({ deleted }) : `deleted ${deleted} keys so far`)
-  }
-}
-
-const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, context) => {
-  const { signal, output, json } = context
+const deleteKeys: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
   const options = { signal, ...conditionOf(parsed) }
   const isPrefix = parsed.flag('prefix')
   if (isPrefix && 'version' in options) throw new UsageError('--version works only for a single key, without --prefix', 'del')
   if (isPrefix && key === '') throw new UsageError('del --prefix needs the beginning of the keys, so that not all are deleted', 'del')
-  const { revision, deleted } = isPrefix ? await deletePrefix(client, key, context) : await client.delete(key, options)
+  const onProgress = (deleted: number): void => { output.err(json ? toJson({ deleted }) : `deleted ${deleted} keys so far`) }
+  const { revision, deleted } = isPrefix
+    ? await deletePrefix(client, key, { limit: MAX_RANGE_DELETE, signal, onProgress })
+    : await client.delete(key, options)
   if (json) output.out(toJson({ key, revision, deleted }))
   else if (isPrefix) output.out(`deleted ${deleted} keys at revision ${revision}`)
   else output.out(deleted === 0 ? `${key} was not there` : `deleted ${key} at revision ${revision}`)

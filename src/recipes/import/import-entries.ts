@@ -1,8 +1,9 @@
 import { isBytes } from '../../base/realms.js'
-import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../errors.js'
+import { InvalidArgumentError, QuotaExceededError, RaftMeshError, TooLargeError, withMessage } from '../../errors.js'
 import { checkBoolean, checkDuration, checkOptions, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
 import { looksLikeDate, parseNumber } from '../../base/values.js'
+import { BulkWriter } from '../shared/bulk-writer.js'
 import { isUnixSeconds } from '../shared/doubtful-dates.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -37,8 +38,11 @@ const BATCH_BYTES = 512 * 1024
 const PLAUSIBLE_TTL_MS = 10_000
 
 /**
- * Writes existing data into a namespace, in batches. These are ordinary writes, so an import that was interrupted can simply be repeated.
- * Resolves with the number of entries.
+ * Writes existing data into a namespace, in batches. Resolves with the number of entries.
+ *
+ * On a member or a client, the import goes on through timeouts, overload and changes of leader, and applies each batch once. It fails if
+ * the group does not confirm a batch within two minutes, or within four request timeouts if that is longer. The error says how many
+ * entries were written.
  *
  * @example
  *
@@ -59,13 +63,11 @@ export async function importEntries (
   let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: ImportedEntry['ttl'] }> = []
   let bytes = 0
   let written = 0
+  await using writer = new BulkWriter(target, signal)
   const write = async (): Promise<void> => {
     if (batch.length === 0) return
-    await target.batch(batch, { signal }).catch((cause: unknown) => {
-      if (!(cause instanceof TooLargeError)) throw cause
-      const which = batch.length === 1 ? `entry ${written + 1}` : `entries ${written + 1} to ${written + batch.length}`
-      const Refusal = cause instanceof QuotaExceededError ? QuotaExceededError : TooLargeError
-      throw new Refusal(`Cannot import ${which}: ${cause.message}. ${written} entries were written before`, { cause })
+    await writer.write(async kv => await kv.batch(batch, { signal })).catch((cause: unknown) => {
+      throw cause === signal?.reason ? cause : batchError(cause, written, batch.length)
     })
     written += batch.length
     batch = []
@@ -94,6 +96,19 @@ export async function importEntries (
   await write()
   if (ttls.count > 0) onTtls(ttls)
   return written
+}
+
+/** Returns the error for a batch of `count` entries that has failed after `written` others. */
+function batchError (cause: unknown, written: number, count: number): unknown {
+  if (!(cause instanceof RaftMeshError)) return cause
+  const which = count === 1 ? `entry ${written + 1}` : `entries ${written + 1} to ${written + count}`
+  const message = `Cannot import ${which}: ${cause.message}. ${written} entries were written before`
+  if (cause instanceof QuotaExceededError) return new QuotaExceededError(message, { cause })
+  if (cause instanceof TooLargeError) return new TooLargeError(message, { cause })
+  const doubt = cause.outcome === 'unknown' ? `, and ${which} may be written too` : ''
+  const advice = written === 0 ? 'Repeat the import' : `Import the entries from ${written + 1} on, or repeat the whole import`
+  // An import that has written something was not refused.
+  return Object.assign(withMessage(cause, `${message}${doubt}. ${advice}`), { outcome: written === 0 ? cause.outcome : 'unknown' })
 }
 
 type EntryOrRow = EntryToImport & Partial<Pick<Row, 'modRevision' | 'lease'>>

@@ -1,17 +1,26 @@
 import { setMaxListeners } from 'node:events'
 import { SessionExpiredError } from '../../errors.js'
 import { checkOptions } from '../../base/arguments.js'
+import { retry } from '../../base/async/backoff.js'
+import { isTransient } from '../../base/failures.js'
+import { MAX_LEASE_TTL } from '../../kv/commands/kv-types.js'
+import { BULK } from '../../recipes/shared/bulk-writer.js'
 import { KvHandle } from './handle.js'
 import { SessionWrites } from './session-writes.js'
 import { printAs } from '../../base/print-as.js'
 import type { Proposed } from '../protocol/proposed.js'
+import type { BulkSessionOptions } from '../../recipes/shared/bulk-writer.js'
 import type { GrantedLease } from '../../recipes/shared/granting-group.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { SessionWritesInit } from './session-writes.js'
 import type { WriteOptions } from '../../recipes/key-value.js'
-import type { Session as SessionApi, SessionOptions } from '../../recipes/session.js'
+import type { Session as SessionApi } from '../../recipes/session.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { AskOptions, HandleContext } from './handle-context.js'
+
+/** How long a session for bulk writes retries one write: this many ms, or this many request timeouts if that is longer. */
+const BULK_TIMEOUT = { ms: 120_000, requests: 4 }
+const BULK_RETRY = { minMs: 100, maxMs: 1_000 }
 
 export interface SessionInit {
   readonly handle: KvHandle
@@ -23,9 +32,23 @@ export interface SessionInit {
 }
 
 /** Opens a session. If the response of the grant is lost, that lease expires by itself. */
-export async function openSession (init: SessionInit, options: SessionOptions = {}): Promise<SessionApi> {
+export async function openSession (init: SessionInit, options: BulkSessionOptions = {}): Promise<SessionApi> {
   checkOptions(options, ['ttl', 'signal'], 'the options of session')
+  if (options[BULK] === true) return await openBulkSession(init, options.signal)
   return new Session(init, await init.handle.lease(options))
+}
+
+async function openBulkSession (init: SessionInit, signal: AbortSignal | undefined): Promise<SessionApi> {
+  const { clock, random } = init.context
+  const requestMs = Math.max(BULK_TIMEOUT.ms, BULK_TIMEOUT.requests * init.requestMs)
+  // The lease must outlast the retries of a write, even if no keep-alive succeeds in that time.
+  const ttl = Math.min(Math.ceil(2 * requestMs), MAX_LEASE_TTL)
+  const lease = await retry(async () => await init.handle.lease({ ttl, signal }), {
+    clock, random, signal, backoff: BULK_RETRY, deadline: { at: clock.now() + requestMs, error: ({ last }) => last },
+    check: error => { if (!isTransient(error)) throw error }
+  })
+  // The first try gets the time of a plain write, so that a large one on a slow link is sent only once.
+  return new Session({ ...init, context: { ...init.context, requestMs }, requestMs, attemptMs: init.requestMs }, lease)
 }
 
 /** A handle whose writes happen exactly once; see {@link SessionWrites}. It reads through the handle that opened it. */

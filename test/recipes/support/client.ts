@@ -1,11 +1,13 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/requests/handle/handle.js'
+import { openSession } from '../../../src/requests/handle/session.js'
 import { ProcessClock } from './process-clock.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { AbortOptions } from '@libp2p/interface'
 import type { Proposed } from '../../../src/requests/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../../../src/requests/protocol/queries.js'
+import type { Session, SessionOptions } from '../../../src/recipes/session.js'
 import type { RunningWork } from '../../../src/recipes/shared/running-work.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Log } from '../../../src/base/log.js'
@@ -83,6 +85,11 @@ export class SimClient extends KvHandle {
   }
 
   override async latestRevision (options?: AbortOptions): Promise<number> { return await this.barrier(options) }
+
+  async session (options?: SessionOptions): Promise<Session> {
+    const { context, pollMs } = this
+    return await openSession({ handle: this, context, pollMs, requestMs: context.requestMs, attemptMs: 3_000, propose: async (...write) => await this.propose(...write) }, options)
+  }
 
   close (): void { this.closing.abort(new ClosedError('The handle is closed')) }
 

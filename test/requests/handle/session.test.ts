@@ -1,29 +1,19 @@
 import { fromString as bytes } from 'uint8arrays/from-string'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeKvCommand } from '../../../src/kv/index.js'
-import { openSession } from '../../../src/requests/handle/session.js'
 import { SimClient } from '../../recipes/support/client.js'
 import { World } from '../../recipes/support/world.js'
-import type { Session } from '../../../src/recipes/session.js'
 
 let world: World
-let client: SessionClient
+let client: SimClient
 beforeEach(() => {
   world = new World()
-  client = new SessionClient({ clock: world.clock, group: world.group, random: () => world.random.next(), delay: () => 5 })
+  client = new SimClient({ clock: world.clock, group: world.group, random: () => world.random.next(), delay: () => 5 })
 })
 afterEach(() => {
   client.close()
   world.close()
 })
-
-class SessionClient extends SimClient {
-  async session (): Promise<Session> {
-    return await openSession({
-      handle: this, context: this.context, pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000, propose: async (what, command, options) => await this.propose(what, command, options)
-    })
-  }
-}
 
 describe('a session that has expired in the group', () => {
   it('refuses new writes, also after a write with an unknown outcome', async () => {
