@@ -87,7 +87,7 @@ describe('an import', () => {
       name,
       outcome: 'unknown',
       message: `Cannot import entries 501 to 1000: /raft/simulated has not confirmed the write in spite of retries (${reason}). ` +
-        `Check that a majority of its voters is running and can be reached. 500 entries were written before${doubt}. ` +
+        `Check the members of the group and their load. 500 entries were written before${doubt}. ` +
         'Import the entries from 501 on, or repeat the whole import'
     })
   })
@@ -108,7 +108,7 @@ describe('an import', () => {
     caller.abort()
     // The clock of the world stands still.
     const error = await importing
-    if (write === 'batch' && fate === 'lost') expect(error).toMatchObject({ outcome: 'unknown', message: expect.stringContaining('entry 1 may be written') })
+    if (write === 'batch' && fate === 'lost') expect(error).toMatchObject({ outcome: 'unknown', message: expect.stringMatching(/aborted before it was confirmed.*entry 1 may be written/) })
     else expect(error).toBe(caller.signal.reason)
     await world.until(() => world.group.kv.leases().size === 0)
   })

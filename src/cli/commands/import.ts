@@ -10,7 +10,7 @@ import { MAX_VALUE_BYTES } from '../../base/size-limits.js'
 import { UsageError } from '../usage-error.js'
 import { checkFileSize, readBytes, STANDARD_STREAM, unreadable } from '../input-file.js'
 import { toJson } from '../output.js'
-import { reach } from '../shared-options.js'
+import { eachRequest, reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, Context, Handler, Parsed } from '../command.js'
 import type { ImportedEntry } from '../../recipes/import/import-entries.js'
@@ -139,7 +139,8 @@ export const importCommands = {
       encoding: { type: 'string', value: 'NAME', help: 'encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252' },
       'ignore-field': { type: 'string', multiple: true, value: 'NAME', help: 'leave out this field of the entries (repeatable)' },
       'ttl-unit': { type: 'string', value: 'UNIT', help: 'ms or s: the unit of the ttls that are bare numbers' },
-      ...reach
+      ...reach,
+      timeout: eachRequest
     },
     run: withClient(importData)
   }

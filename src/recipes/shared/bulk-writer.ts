@@ -1,17 +1,18 @@
 import { isTransient, reasonOf } from '../../base/failures.js'
-import { RaftMeshError, SessionExpiredError, withMessage } from '../../errors.js'
+import { programCause, RaftMeshError, SessionExpiredError, UnknownOutcomeError, withMessage } from '../../errors.js'
 import { inSteps } from './steps.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Deleted, KeyValue } from '../key-value.js'
-import type { Session, SessionOptions } from '../session.js'
 
 /** Internal option of `session`. The grant and each write of such a session are retried for minutes, and not for one request timeout. */
 export const BULK = Symbol('bulk')
 
-export interface BulkSessionOptions extends SessionOptions { readonly [BULK]?: true }
+export interface BulkOptions extends AbortOptions { readonly [BULK]?: true }
+
+type Session = KeyValue & AsyncDisposable
 
 /** A member or a client. */
-interface Handle { readonly namespace: string, session: (options: BulkSessionOptions) => Promise<Session> }
+interface Handle { readonly namespace: string, session: (options: BulkOptions) => Promise<Session> }
 
 const isHandle = (target: object): target is Handle => 'namespace' in target && 'session' in target && typeof target.session === 'function'
 
@@ -40,7 +41,7 @@ export class BulkWriter<Target extends Partial<KeyValue>> implements AsyncDispos
         return await this.write(send)
       }
       this.#hasFailed = true
-      throw signal?.aborted === true ? error : explained(error, target.namespace)
+      throw explained(error, target.namespace, signal)
     }
   }
 
@@ -64,14 +65,18 @@ export class BulkWriter<Target extends Partial<KeyValue>> implements AsyncDispos
 }
 
 /** Rewords the errors of a session. Their advice is for its holder, and the caller has not opened one. */
-function explained (error: unknown, namespace: string): unknown {
+function explained (error: unknown, namespace: string, signal: AbortSignal | undefined): unknown {
+  if (error === signal?.reason) return error
+  if (signal?.aborted === true && error instanceof UnknownOutcomeError) {
+    return new UnknownOutcomeError(`The write in ${namespace} was aborted before it was confirmed`, programCause(signal.reason))
+  }
   if (error instanceof SessionExpiredError) return withMessage(error, `The session in ${namespace} ended before the write was confirmed`)
   if (!isTransient(error)) return error
   const last = error.outcome === 'unknown' && error.cause instanceof RaftMeshError ? error.cause : error
   const reason = reasonOf(last)
   if (!isTransient(last)) return withMessage(error, reason)
   return withMessage(error, `${namespace} has not confirmed the write in spite of retries (${reason}). ` +
-    'Check that a majority of its voters is running and can be reached')
+    'Check the members of the group and their load')
 }
 
 export interface DeletePrefixOptions extends AbortOptions {

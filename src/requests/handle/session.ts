@@ -9,12 +9,12 @@ import { KvHandle } from './handle.js'
 import { SessionWrites } from './session-writes.js'
 import { printAs } from '../../base/print-as.js'
 import type { Proposed } from '../protocol/proposed.js'
-import type { BulkSessionOptions } from '../../recipes/shared/bulk-writer.js'
+import type { BulkOptions } from '../../recipes/shared/bulk-writer.js'
 import type { GrantedLease } from '../../recipes/shared/granting-group.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { SessionWritesInit } from './session-writes.js'
 import type { WriteOptions } from '../../recipes/key-value.js'
-import type { Session as SessionApi } from '../../recipes/session.js'
+import type { Session as SessionApi, SessionOptions } from '../../recipes/session.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { AskOptions, HandleContext } from './handle-context.js'
 
@@ -32,7 +32,7 @@ export interface SessionInit {
 }
 
 /** Opens a session. If the response of the grant is lost, that lease expires by itself. */
-export async function openSession (init: SessionInit, options: BulkSessionOptions = {}): Promise<SessionApi> {
+export async function openSession (init: SessionInit, options: SessionOptions & BulkOptions = {}): Promise<SessionApi> {
   checkOptions(options, ['ttl', 'signal'], 'the options of session')
   if (options[BULK] === true) return await openBulkSession(init, options.signal)
   return new Session(init, await init.handle.lease(options))
