@@ -33,6 +33,7 @@ import type { Configuration } from '../raft/types.js'
  * 16. Keys that are absent once the stored time has reached their expiry. The record of jumps. Tickets that end only with their lease.
  *     Ids that are free once their item is deleted. Dead letters that hold their keys. Pushes that make a pending item more urgent.
  *     Rates that count every item that a handler has seen.
+ *     Whole segments in streamed snapshots.
  */
 export const COMMAND_SET = 16
 
@@ -40,7 +41,7 @@ export const COMMAND_SET = 16
 export const NEEDED_SETS = {
   kvCommands: 4, dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, followedJobs: 7, keyedJobs: 7,
   machineKind: 8, sequenceFloor: 9, itemTimes: 10, uncountedTimes: 11, recoveryVerdicts: 11, deadRules: 12, fingerprints: 13,
-  streamedSnapshots: 14,
+  streamedSnapshots: 14, wholeSegments: 16,
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
   boundedCounters: 15,
   exactExpiry: 16, notedJumps: 16, heldTickets: 16, freedIds: 16, heldKeys: 16, urgentPushes: 16, unseenRefunds: 16,

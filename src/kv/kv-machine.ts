@@ -70,7 +70,7 @@ import type { KeyFloors, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, Layer, NamedCell, Overlay } from './rows/overlay.js'
 import type {
   HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, RestoreChecks, RowsView,
-  RowsViewOptions
+  RowsViewOptions, SnapshotOptions
 } from '../machine/types.js'
 import type { OrderedStore, SlotRows, Vault } from '../storage/index.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
@@ -856,10 +856,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return isLogMoreWork(tail, { applied: this.#applied, revision: this.#revision, rows: this.#tally.count, history })
   }
 
-  async snapshot (): Promise<MachineSnapshot> {
+  async snapshot ({ isStreamed = false }: SnapshotOptions = {}): Promise<MachineSnapshot> {
+    const wholeSegments = isStreamed && this.#commandSet >= NEEDED_SETS.wholeSegments
     const view = this.#view()
     const size = new SizeEstimate(view.check, this.#history.bytes)
-    const source = size.measure(view.tables.encode(view, view.check, view.recent, this.#fingerprint?.last.value))
+    const source = size.measure(view.tables.encode(view, view.check, view.recent, { fingerprint: this.#fingerprint?.last.value, wholeSegments }))
     const releaseLog = this.#holdLog()
     const close = async (): Promise<void> => {
       releaseLog()

@@ -86,6 +86,9 @@ export interface MachineSnapshot {
   readonly estimateBytes?: () => number
 }
 
+/** `isStreamed`: whether only readers that know the group's command set get the snapshot. A stored one may go to an older client. */
+export interface SnapshotOptions { readonly isStreamed?: boolean }
+
 /** Describes a snapshot that a machine in the store reads while it arrives. */
 export interface StreamedRestore {
   /** Returns the sender's tally, once the source has ended. The restore fails if its own differs. */
@@ -138,7 +141,7 @@ export interface HostedMachine {
   /** Returns whether a new snapshot brings a member up to date faster than these entries. Missing for a machine that cannot tell. */
   isLogMoreWork?: (tail: LogTail) => boolean
   /** Returns the state at exactly the present `appliedIndex`. */
-  snapshot: () => Promise<MachineSnapshot>
+  snapshot: (options?: SnapshotOptions) => Promise<MachineSnapshot>
   /** Prepares to replace the whole state with a snapshot's. */
   prepareRestore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, checks?: RestoreChecks) => Promise<PreparedRestore>
   close: () => Promise<void>

@@ -9,7 +9,7 @@ import {
 } from '../errors.js'
 import { openBackupStore } from '../backup/store/index.js'
 import { COMMAND_SET } from '../base/command-set.js'
-import { DirectoryLostError, openNodeStore } from '../storage/index.js'
+import { listOldRows, DirectoryLostError, openNodeStore } from '../storage/index.js'
 import { Client } from '../requests/client/client.js'
 import { WeakMembers } from '../base/memory/weak-members.js'
 import { TrackingPace } from '../requests/client/member-tracker.js'
@@ -68,6 +68,7 @@ import type { LoadCounters } from '../scheduling/work-queue.js'
 import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../api/api.js'
+import type { ControlGreeting } from './control/control-address.js'
 import type { Compacted, CompactOptions } from '../api/disk.js'
 import type { Drained, DrainOptions } from '../api/node.js'
 import type { GuestPeers, NodeContext } from '../member/context/node-context.js'
@@ -112,14 +113,17 @@ interface Running {
 
 const LOOK_MS = 1_000
 
+type DirectoryFacts = Pick<ControlGreeting, 'isMoved' | 'unmigrated'>
+
 /**
  * Starts to check once a second that the data directory still exists. Its loss makes the store fail. `warn` reports a move, and `onCheck`
  * gets each result.
  */
 function watchDirectory (
-  store: NodeStore, clock: Clock, log: Log, warn: (message: string) => void, onCheck: (isMoved: boolean) => void
+  store: NodeStore, clock: Clock, log: Log, warn: (message: string) => void, onCheck: (facts: DirectoryFacts) => void
 ): Repeater {
   let wasMoved = false
+  let unmigrated: string[] | undefined
   const watch = new Repeater(clock, async () => {
     const isMoved = await store.checkDirectory() === 'moved'
     if (store.store.failure !== undefined) return Infinity
@@ -128,7 +132,9 @@ function watchDirectory (
         'another file, and would start empty under this path: rename it back, or restart the node with the new path')
     }
     wasMoved = isMoved
-    onCheck(isMoved)
+    // Only the opening of the store adds to this list.
+    if (unmigrated?.length !== 0) unmigrated = [...new Set((await listOldRows(store.store)).map(({ namespace }) => namespace))]
+    onCheck({ isMoved, unmigrated })
     return LOOK_MS
   }, error => { log('the data directory was not checked: %s', messageOf(error)) }, LOOK_MS)
   watch.kick()
@@ -150,7 +156,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   /** The error of each namespace whose last `join` has failed, for the command line. */
   readonly #failedJoins = new Map<string, string>()
   readonly #refused = new RefusedOpens()
-  #isDirectoryMoved = false
+  #directory: DirectoryFacts = { isMoved: false }
   readonly pools = new NodePools()
   readonly #clientLoad: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   readonly #clients = new Set<Client>()
@@ -338,7 +344,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     this.#stops.add(async () => await control?.close())
     this.#stops.add(async () => await (await this.#rescue)?.close())
     const warn = (message: string): void => { this.components.logger.warn(message, 'directory') }
-    this.#stops.of(watchDirectory(store, systemClock, this.#log, warn, isMoved => { this.#isDirectoryMoved = isMoved }))
+    this.#stops.of(watchDirectory(store, systemClock, this.#log, warn, facts => { this.#directory = facts }))
   }
 
   #observeLibp2p (): void {
@@ -390,7 +396,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       const namespaces = this.namespaces()
       const keyIds = Object.fromEntries(namespaces.map(name => [name, keys.ringOf(name)?.keys.map(({ id }) => id) ?? []]))
       const failedJoins = Object.fromEntries(this.#failedJoins)
-      return { addresses, namespaces, used: [...used], keyIds, failedJoins, isMoved: this.#isDirectoryMoved }
+      return { addresses, namespaces, used: [...used], keyIds, failedJoins, ...this.#directory }
     }
     try {
       return await ControlSocket.open({ dataDir, self, clock: systemClock, log: this.#log, keys, greeting, handle })

@@ -44,8 +44,8 @@ export interface StoreSnapshot {
 
 /**
  * Keys and values in order: LevelDB on a node, a simulated store in tests. Batches are atomic, and those of one group land in the order of
- * the calls. If a write or sync fails, `failure` is set for ever, and every later call throws StorePoisonedError. Only after the loss of the
- * directory do reads go on.
+ * the calls. If a write or sync fails, `failure` is set for ever, and every later call throws StorePoisonedError. Only after the loss of
+ * the directory do reads go on.
  */
 export interface EntryStore {
   /** The store may free values that are marked with `markFreeable`. */

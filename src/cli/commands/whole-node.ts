@@ -96,12 +96,21 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
   const ok = namespaces.length > 0 && namespaces.every(({ problems }) => problems.length === 0)
   const rows = namespaces.map(({ namespace, problems, stats }) =>
     [namespace, stats?.state ?? '-', leaders.get(namespace) ?? '-', String(stats?.faultTolerance ?? '-'), problems.join('; ') || 'ok'])
-  if (parsed.flag('json')) output.out(toJson({ ok, node: node.peerId.toString(), namespaces }))
+  const { unmigrated = [] } = node.greeting ?? {}
+  if (parsed.flag('json')) output.out(toJson({ ok, node: node.peerId.toString(), namespaces, ...unmigrated.length > 0 && { unmigrated } }))
   else if (rows.length === 0) output.err('This node has joined no namespace yet')
   else printLines(output, table([['NAMESPACE', 'STATE', 'LEADER', 'MAY FAIL', 'HEALTH'], ...rows]))
   const backlogs = namespaces.flatMap(one => backlogTexts(one).map(text => `Backlog in ${one.namespace}, ${text}`))
-  if (!parsed.flag('json')) for (const line of backlogs) output.err(line)
+  if (!parsed.flag('json')) for (const line of [...backlogs, ...unmigratedText(unmigrated)]) output.err(line)
   return ok ? 0 : 1
+}
+
+function unmigratedText (namespaces: readonly string[]): string[] {
+  if (namespaces.length === 0) return []
+  const more = namespaces.length > MAX_NAMED ? ` and ${namespaces.length - MAX_NAMED} more` : ''
+  return [`The data directory still has plain names of keys from an earlier version, of ${namespaces.slice(0, MAX_NAMED).join(', ')}${more}. ` +
+    'They go within a minute once this node has joined the namespace with its keys. If they stay, the log says why data that was set ' +
+    'aside cannot be migrated. "raftmesh drop-data" deletes data that you no longer need']
 }
 
 function listed (reasons: readonly string[]): string {

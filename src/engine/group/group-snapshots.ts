@@ -6,7 +6,7 @@ import { MemberStreams } from '../snapshots/member-streams.js'
 import { noRoomError, SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
-import type { MachineSnapshot } from '../../machine/types.js'
+import type { MachineSnapshot, SnapshotOptions } from '../../machine/types.js'
 import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
 import type { NodeRoom } from '../../storage/room.js'
 import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
@@ -403,7 +403,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   async #openView (): Promise<OpenSnapshot> {
-    const view = await this.#betweenApplies(async () => await this.#capture(0))
+    const view = await this.#betweenApplies(async () => await this.#capture(0, { isStreamed: true }))
     if (view === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
     return view
   }
@@ -447,7 +447,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   /** Gets a view of the state. Undefined if nothing was applied after the entry `after`. */
-  async #capture (after: number): Promise<OpenSnapshot | undefined> {
+  async #capture (after: number, options?: SnapshotOptions): Promise<OpenSnapshot | undefined> {
     const { applies, init: { machine } } = this.#parts
     const meta = this.#appliedAfter(after)
     if (meta === undefined) return undefined
@@ -455,7 +455,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     // The machine may need some time to create the view, and must not apply entries meanwhile.
     applies.pause()
     try {
-      const view = await machine.snapshot()
+      const view = await machine.snapshot(options)
       if (view.index === index) return { ...view, meta }
       await view.close()
       throw new Error(`the state machine of ${this.namespace} returned a snapshot of index ${view.index}, but has applied index ${index}`)

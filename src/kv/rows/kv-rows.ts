@@ -1,12 +1,11 @@
 import { allocateShared, concat, prefixEnd } from '../../base/bytes.js'
-import { Reader, readU64, u32, withChecksum, verifyChecksum, Writer, writeU64 } from '../../base/codec.js'
+import { CodecError, Reader, readU64, u32, withChecksum, verifyChecksum, Writer, writeU64 } from '../../base/codec.js'
 import { decodeStored, GENERATION_PARTS, generationsPrefix, machinePrefix, metaKey } from '../../storage/index.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
-import type { NewRow } from '../../storage/index.js'
+import type { NewRow, TallyValue } from '../../storage/index.js'
 import type { KvRow, RecordTable } from '../commands/kv-types.js'
 import type { Cell, TableSpan } from './overlay.js'
-import type { TallyValue } from './tally.js'
 
 const HISTORY_CHUNK = 4
 const UNTALLIED_META = 6
@@ -72,6 +71,19 @@ export function decodeRow (key: Uint8Array, encoded: Uint8Array): KvRow {
     lease: readU64(encoded, 25),
     modTime: encoded[0] === TIMED_NUMBERS_BYTES ? readU64(encoded, 33) : undefined
   }
+}
+
+/**
+ * Returns the mod revision of a row that has come from elsewhere, after a check of its form.
+ *
+ * @throws CodecError
+ */
+export function checkedModRevision (encoded: Uint8Array): number {
+  const end = rowValueOffset(encoded)
+  if (!(encoded[0] in ROW_HEADS) || encoded.length < end) throw new CodecError('a row of a segment lacks its numbers')
+  // Reading a number checks it.
+  for (let at = ROW_NUMBERS + 8; at < end; at += 8) readU64(encoded, at)
+  return readU64(encoded, ROW_NUMBERS)
 }
 
 /** Returns what stores a cell, or deletes it. */

@@ -1,4 +1,8 @@
+import { checkSegment } from '../../storage/index.js'
 import { hashKey, hashValue, withNumber } from './hashes.js'
+import { checkedModRevision } from './kv-rows.js'
+import type { Steps } from '../../scheduling/steps.js'
+import type { BuiltSegment, WholeSegment } from '../../storage/index.js'
 import type { Cell } from './overlay.js'
 import type { TallyValue } from '../../storage/types.js'
 
@@ -26,6 +30,15 @@ export class Tally implements TallyValue {
 
   /** Like {@link add}, for a row that is not decoded. */
   addRow (key: Uint8Array, modRevision: number): void { this.#stamp(hashKey('row', key), modRevision, 1) }
+
+  /**
+   * Counts the rows of a segment, and checks all of it.
+   *
+   * @throws CodecError
+   */
+  addSegment (segment: WholeSegment): Steps<BuiltSegment> {
+    return checkSegment(segment, (key, value) => { this.addRow(key.subarray(1), checkedModRevision(value)) })
+  }
 
   /** Counts `cell` in place of what its key had before. */
   replace (before: Tallied | undefined, cell: Cell, keyHash = hashKey(cell.table, cell.key)): void {

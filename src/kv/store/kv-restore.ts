@@ -1,9 +1,11 @@
 import { readU64 } from '../../base/codec.js'
 import { MalformedFrameError } from '../../errors.js'
+import { runInTurns } from '../../scheduling/steps.js'
 import { ROW_HEADS, segmentKey } from '../rows/kv-rows.js'
 import { LeaseTable } from '../rules/lease-table.js'
 import { decodeLease, leaseIdOf } from '../rules/leases.js'
 import { Tally } from '../rows/tally.js'
+import { asMalformed } from './kv-snapshot.js'
 import type { RestoreChecks } from '../../machine/types.js'
 import type { HistoryChunk } from '../history/history.js'
 import type { TallyValue } from '../rows/tally.js'
@@ -76,6 +78,8 @@ async function writeItems (tables: KvTables, writer: RunWriter, lists: ItemLists
           writer.add(segmentKey(item.table, item.key), [item.value])
           tally.add(item)
           if (item.table === 'lease') leases.add(leaseIdOf(item.key), decodeLease(item.value))
+        } else if (item.type === 'segment') {
+          writer.keep(await runInTurns(tally.addSegment(item.segment), share).catch((error: unknown) => { throw asMalformed(error) }))
         } else if (item.type === 'change') {
           changes.push(item.encoded)
           if ((changed += item.encoded.length) >= GATHERED_BYTES) await writeChanges()

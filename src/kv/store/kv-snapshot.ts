@@ -3,9 +3,12 @@ import { MAX_BATCH_OPERATIONS } from '../../base/size-limits.js'
 import { byteString, concatAll, isBefore } from '../../base/bytes.js'
 import { CodecError, Reader, readU32, readU64, Writer, writeU32, writeU64 } from '../../base/codec.js'
 import { CHANGE_HEADER_BYTES, changeSize, readChange, skipEvent, storedEventSize, writeChange } from '../history/kv-change.js'
-import { RECORD_TABLES, ROW_NUMBERS, rowValueOffset } from '../rows/kv-rows.js'
+import { finishSteps } from '../../scheduling/steps.js'
+import { checkSegment, decodeWholeSegment, encodeSegmentHead } from '../../storage/index.js'
+import { checkedModRevision, decodeRow, isRowKey, RECORD_TABLES, ROW_NUMBERS, rowValueOffset } from '../rows/kv-rows.js'
 import { MAX_LEASES } from '../commands/kv-types.js'
 import { StreamReader } from '../../machine/stream-reader.js'
+import type { WholeSegment } from '../../storage/index.js'
 import type { KvChange, KvRow, RecordTable } from '../commands/kv-types.js'
 
 /**
@@ -18,6 +21,7 @@ import type { KvChange, KvRow, RecordTable } from '../commands/kv-types.js'
  *   row     5, like 1, with the mod time (8 bytes) before the key
  *   record  2, table (1), key length (4), value length (4), key, value
  *   change  3, length (4), revision, events
+ *   segment 7, length (4), head, stored bytes. Only in version 4, in the place of its rows: see `WholeSegment`
  *   end     0, number of items (8)
  */
 export type KvItem =
@@ -31,9 +35,12 @@ export type EncodedKvItem =
   | Extract<KvItem, { type: 'head' | 'record' }>
   | { readonly type: 'row', readonly key: Uint8Array, readonly numbers: Uint8Array, readonly value: Uint8Array }
   | { readonly type: 'change', readonly encoded: Uint8Array }
+  // Its rows are not checked yet.
+  | { readonly type: 'segment', readonly segment: WholeSegment }
 
 const MAGIC = Uint8Array.of(0x52, 0x4d, 0x4b, 0x56)
 const VERSION = 3
+const SEGMENTS_VERSION = 4
 const END = 0
 const ROW = 1
 const RECORD = 2
@@ -41,6 +48,7 @@ const CHANGE = 3
 const HEAD = 4
 const TIMED_ROW = 5
 const PRINTED_HEAD = 6
+const SEGMENT = 7
 /** Size of each kind of item without its key, value or events. */
 const HEAD_BYTES = 17
 const PRINTED_HEAD_BYTES = 21
@@ -48,9 +56,10 @@ const ROW_BYTES = 41
 const TIMED_ROW_BYTES = 49
 const RECORD_BYTES = 10
 const CHANGE_BYTES = 5
+const SEGMENT_BYTES = 5
 /** The same, by tag. */
 const HEADERS: ReadonlyArray<number | undefined> = [
-  undefined, ROW_BYTES, RECORD_BYTES, CHANGE_BYTES, HEAD_BYTES, TIMED_ROW_BYTES, PRINTED_HEAD_BYTES
+  undefined, ROW_BYTES, RECORD_BYTES, CHANGE_BYTES, HEAD_BYTES, TIMED_ROW_BYTES, PRINTED_HEAD_BYTES, SEGMENT_BYTES
 ]
 /**
  * Maximum bytes of a row, a record or an event. The largest is the result of a transaction that a session keeps: it can have one value of
@@ -70,10 +79,12 @@ const PIECE_BYTES = 64 * 1024
 
 /** Encodes the items of a snapshot into pieces. They must be in the order that {@link KvItem} describes. */
 export class KvSnapshotWriter {
-  #full: Uint8Array[] = [Uint8Array.of(...MAGIC, VERSION)]
+  #full: Uint8Array[]
   #piece = new Uint8Array(PIECE_BYTES)
   #used = 0
   #count = 0
+
+  constructor (hasSegments = false) { this.#full = [Uint8Array.of(...MAGIC, hasSegments ? SEGMENTS_VERSION : VERSION)] }
 
   /** Whether {@link take} would return anything. */
   get hasFullPiece (): boolean { return this.#full.length > 0 }
@@ -97,6 +108,13 @@ export class KvSnapshotWriter {
     writeU32(out, offset + 1, key.length)
     writeU32(out, offset + 5, encoded.length - valueOffset)
     out.set(key, offset + header)
+  }
+
+  addSegment (segment: WholeSegment): void {
+    const head = encodeSegmentHead(segment)
+    this.#closePiece()
+    this.#count++
+    this.#full.push(new Writer().u8(SEGMENT).u32(head.length + segment.stored.length).raw(head).finish(), segment.stored)
   }
 
   /** Adds a change in the form of `writeChange`, without references to the log. */
@@ -133,6 +151,7 @@ export class KvSnapshotWriter {
 
   #closePiece (): void {
     if (this.#used > 0) this.#full.push(this.#piece.subarray(0, this.#used))
+    this.#piece = this.#piece.subarray(this.#used)
     this.#used = 0
   }
 }
@@ -208,10 +227,24 @@ function writePair (out: Uint8Array, offset: number, key: Uint8Array, value: Uin
  * @throws MalformedFrameError if the snapshot is damaged, incomplete or out of order
  */
 export async function * decodeKvSnapshot (source: AsyncIterable<Uint8Array>): AsyncGenerator<KvItem[]> {
-  for await (const items of splitKvSnapshot(source)) yield items.map(decodeItem)
+  for await (const items of splitKvSnapshot(source)) yield items.flatMap(decodeItem)
 }
 
-function decodeItem (item: EncodedKvItem): KvItem {
+function decodeSegment (segment: WholeSegment): KvItem[] {
+  const items: KvItem[] = []
+  try {
+    finishSteps(checkSegment(segment, (key, value) => {
+      checkedModRevision(value)
+      items.push({ type: 'row', row: decodeRow(key.slice(1), value.slice()) })
+    }))
+  } catch (error) {
+    throw asMalformed(error)
+  }
+  return items
+}
+
+function decodeItem (item: EncodedKvItem): KvItem | KvItem[] {
+  if (item.type === 'segment') return decodeSegment(item.segment)
   if (item.type === 'change') return { type: 'change', change: readChange(new Reader(item.encoded)) }
   if (item.type !== 'row') return item
   const input = new Reader(item.numbers)
@@ -221,7 +254,7 @@ function decodeItem (item: EncodedKvItem): KvItem {
 }
 
 /**
- * Like {@link decodeKvSnapshot}, with all of its checks, but leaves rows and changes encoded.
+ * Like {@link decodeKvSnapshot}, but leaves rows and changes encoded, and segments unopened.
  *
  * @throws MalformedFrameError
  */
@@ -230,7 +263,7 @@ export async function * splitKvSnapshot (source: AsyncIterable<Uint8Array>): Asy
   try {
     yield * readItems(input)
   } catch (error) {
-    throw error instanceof CodecError ? malformed(error.message) : error
+    throw asMalformed(error)
   } finally {
     await input.close()
   }
@@ -239,8 +272,9 @@ export async function * splitKvSnapshot (source: AsyncIterable<Uint8Array>): Asy
 async function * readItems (input: StreamReader): AsyncGenerator<EncodedKvItem[]> {
   if (byteString(await input.take(4)) !== byteString(MAGIC)) throw malformed('it does not begin with RMKV')
   const version = (await input.take(1))[0]
-  if (version !== VERSION) {
-    throw malformed(`it has version ${version}, and this node reads version ${VERSION}. Run the raftmesh version that made it`)
+  if (version !== VERSION && version !== SEGMENTS_VERSION) {
+    throw malformed(`it has version ${version}, and this node reads version ${VERSION} or ${SEGMENTS_VERSION}. ` +
+      'Run the raftmesh version that made it')
   }
   const order = new ItemOrder()
   while (true) {
@@ -306,7 +340,11 @@ class ItemOrder {
 function follows (item: EncodedKvItem, last: EncodedKvItem): boolean {
   switch (item.type) {
     case 'head': return false
-    case 'row': return last.type === 'head' || (last.type === 'row' && isBefore(last.key, item.key))
+    case 'row': case 'segment': {
+      if (last.type !== 'row' && last.type !== 'segment') return last.type === 'head'
+      const before = last.type === 'row' ? last.key : last.segment.last.subarray(1)
+      return isBefore(before, item.type === 'row' ? item.key : item.segment.first.subarray(1))
+    }
     case 'record':
       if (last.type !== 'record') return last.type !== 'change'
       if (last.table === item.table) return isBefore(last.key, item.key)
@@ -342,7 +380,7 @@ function storedSize (bytes: Uint8Array, offset: number, count: number): number {
   if (header === undefined) throw malformed(`item ${count} has the unknown type ${tag}`)
   if (tag === HEAD || tag === PRINTED_HEAD || offset + header > bytes.length) return header
   const at = offset + (tag === RECORD ? 2 : 1)
-  const size = header + readU32(bytes, at) + (tag === CHANGE ? 0 : readU32(bytes, at + 4))
+  const size = header + readU32(bytes, at) + (tag === CHANGE || tag === SEGMENT ? 0 : readU32(bytes, at + 4))
   const most = tag === CHANGE ? MAX_CHANGE_BYTES : MAX_ROW_BYTES
   if (size > most) throw tooLarge(`item ${count}`, size, 'bytes', most)
   if (tag !== CHANGE || size < EVENTS_OFFSET) return size
@@ -369,6 +407,11 @@ function readItem (bytes: Uint8Array, offset: number, end: number): EncodedKvIte
       return { type: 'record', table, key: bytes.subarray(body, keyEnd), value: bytes.subarray(keyEnd, end) }
     }
     case CHANGE: return { type: 'change', encoded: checkedChange(bytes.subarray(body, end)) }
+    case SEGMENT: {
+      const segment = decodeWholeSegment(bytes.subarray(body, end))
+      if (!isRowKey(segment.first) || !isRowKey(segment.last)) throw malformed('a segment has more than rows')
+      return { type: 'segment', segment }
+    }
     default: {
       // Reading a number checks it.
       for (let at = offset + NUMBERS_OFFSET; at < body; at += 8) readU64(bytes, at)
@@ -386,6 +429,9 @@ function checkedChange (encoded: Uint8Array): Uint8Array {
   if (offset < encoded.length) throw malformed(`${encoded.length - offset} bytes follow the events of a change`)
   return encoded
 }
+
+/** Returns the error to report if a part of a snapshot cannot be decoded. */
+export const asMalformed = (error: unknown): unknown => error instanceof CodecError ? malformed(error.message) : error
 
 const tooLarge = (what: string, found: number, unit: string, most: number): MalformedFrameError =>
   malformed(`${what} has ${found} ${unit}, and at most ${most} are possible`)

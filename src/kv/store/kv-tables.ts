@@ -1,7 +1,8 @@
-import { mayPauseAt } from '../../scheduling/steps.js'
+import { binarySearch } from '../../base/binary-search.js'
+import { mayPauseAt, runInTurns } from '../../scheduling/steps.js'
 import { concat, concatShared, isBefore, equalBytes, prefixEnd } from '../../base/bytes.js'
 import { corruptError, decodeStored } from '../../storage/damage.js'
-import { Reader, readU64, u64, Writer } from '../../base/codec.js'
+import { CodecError, Reader, readU64, u64, Writer } from '../../base/codec.js'
 import { KEYS_PER_BATCH } from '../../storage/index.js'
 import { decodeChanges, splitChanges } from '../history/kv-change.js'
 import {
@@ -24,7 +25,9 @@ import type { KvMeta, NewMeta } from '../rows/kv-rows.js'
 import type { KvChange, KvRow } from '../commands/kv-types.js'
 import type { Cell, Layer, NamedCell, Overlay, SpanRead } from '../rows/overlay.js'
 import type { StateCheck } from '../rows/state-check.js'
-import type { OrderedStore, RowSource, RowView, Runs, SlotRows, SlotStorage, StoreOp, StoreSnapshot, Vault } from '../../storage/index.js'
+import type {
+  OrderedStore, RowSource, RowView, Runs, SlotRows, SlotStorage, StoreOp, StoreSnapshot, TakesWhole, Vault
+} from '../../storage/index.js'
 
 interface ScanOptions extends SpanRead {
   readonly withoutValues?: boolean
@@ -43,6 +46,12 @@ export interface TableSnapshot {
   /** The time for reading it. */
   readonly share: Share
 }
+
+/** `wholeSegments`: whether the snapshot may have segments in the place of their rows. */
+interface Encoding { readonly fingerprint: number | undefined, readonly wholeSegments: boolean }
+
+/** A segment that is less full than this travels as rows, which the receiver joins with their neighbours. */
+const WHOLE_PART = 1 / 4
 
 /** Parts that all generations of the tables share. Without `log`, the history must not refer to log entries. */
 export interface KvTablesParts extends SlotStorage {
@@ -288,13 +297,13 @@ export class KvTables {
    * @throws StoreCorruptError before the end, so that no snapshot or backup of a damaged state is ever complete
    */
   async * encode (
-    moment: Required<TableSnapshot>, check: StateCheck, recent: readonly EncodedHistoryChunk[], fingerprint: number | undefined
+    moment: Required<TableSnapshot>, check: StateCheck, recent: readonly EncodedHistoryChunk[], { fingerprint, wholeSegments }: Encoding
   ): AsyncGenerator<Uint8Array> {
     const { compacted, revision } = check.expected
     const { share } = moment
-    const out = new KvSnapshotWriter()
+    const out = new KvSnapshotWriter(wholeSegments)
     out.add({ type: 'head', compacted, revision, fingerprint })
-    yield * this.#encodeRows(moment, check, out)
+    yield * this.#encodeRows(moment, check, out, wholeSegments)
     for (const table of RECORD_TABLES) {
       for await (const cells of this.pages(moment, table)) {
         check.cells(cells)
@@ -332,38 +341,51 @@ export class KvTables {
    * It merges the pending cells as `#pages` does, but compares the bytes of keys. `#pages` makes a name and a cell for each stored row, and
    * a snapshot needs neither.
    */
-  async * #encodeRows (view: Required<TableSnapshot>, check: StateCheck, out: KvSnapshotWriter): AsyncGenerator<Uint8Array> {
-    const { snapshot, layers, share } = view
+  async * #encodeRows (
+    { snapshot, layers, share }: Required<TableSnapshot>, check: StateCheck, out: KvSnapshotWriter, wholeSegments: boolean
+  ): AsyncGenerator<Uint8Array> {
     const span = { table: 'row', from: NOTHING } as const
-    const pending = pendingCells(layers, span)
-    let [next, rows] = [0, 0]
-    const isOver = (): boolean => mayPauseAt(rows++) && share.isOver
+    const pending = pendingCells(layers, span).map(({ cell }) => cell)
+    const leastBytes = wholeSegments ? this.#store.segments.sizes.segmentBytes * WHOLE_PART : Infinity
+    let next = 0
     const add = (key: Uint8Array, encoded: Uint8Array): void => {
       check.found.addRow(key, readU64(encoded, ROW_NUMBERS))
       out.addRow(key, encoded)
     }
+    const isPendingBefore = (key: Uint8Array | undefined): boolean => next < pending.length && (!key || isBefore(pending[next].key, key))
     const addPending = (): void => {
-      const { row } = pending[next++].cell
+      const { row } = pending[next++]
       if (row !== undefined) add(row.key, concatShared(encodeRow(row)))
     }
-    for await (const page of snapshot.rows.read({ ...segmentRange(span), share, isBorrowed: true })) {
-      for (const [at, stored] of page) {
-        const key = at.subarray(1)
-        while (next < pending.length && isBefore(pending[next].cell.key, key)) {
-          if (isOver()) await share.turn()
-          addPending()
-          if (out.hasFullPiece) yield * out.take()
-        }
-        if (next < pending.length && equalBytes(pending[next].cell.key, key)) addPending()
-        else add(key, stored)
+    async function * addPendingBefore (key: Uint8Array | undefined): AsyncGenerator<Uint8Array> {
+      while (isPendingBefore(key)) {
+        if (mayPauseAt(next) && share.isOver) await share.turn()
+        addPending()
         if (out.hasFullPiece) yield * out.take()
       }
     }
-    while (next < pending.length) {
-      if (isOver()) await share.turn()
-      addPending()
-      if (out.hasFullPiece) yield * out.take()
+    const takesWhole: TakesWhole = ({ first, last, rowBytes }) => {
+      const changed = pending.at(binarySearch(0, pending.length, at => isBefore(pending[at].key, first.subarray(1))))
+      return rowBytes >= leastBytes && (changed === undefined || isBefore(last.subarray(1), changed.key))
     }
+    for await (const part of snapshot.rows.readParts({ ...segmentRange(span), share, isBorrowed: true }, takesWhole)) {
+      if (Array.isArray(part)) {
+        for (const [at, stored] of part) {
+          const key = at.subarray(1)
+          if (isPendingBefore(key)) yield * addPendingBefore(key)
+          if (next < pending.length && equalBytes(pending[next].key, key)) addPending()
+          else add(key, stored)
+        }
+      } else {
+        yield * addPendingBefore(part.first.subarray(1))
+        await runInTurns(check.found.addSegment(part), share).catch((error: unknown) => {
+          throw error instanceof CodecError ? corruptError(this.#namespace, error.message, error) : error
+        })
+        out.addSegment(part)
+      }
+      yield * out.take()
+    }
+    yield * addPendingBefore(undefined)
   }
 
   get #history (): Uint8Array { return this.#historyPrefix ??= this.keys.history(this.generation) }

@@ -36,7 +36,10 @@ export class OldRows implements RowSource {
     return stored && this.#convert(at, stored)
   }
 
-  view (): RowView { return { read: options => this.#read(options), [Symbol.dispose]: () => {} } }
+  view (): RowView {
+    const read: RowView['read'] = options => this.#read(options)
+    return { read, readParts: read, [Symbol.dispose]: () => {} }
+  }
 
   async * #read ({ gte, lt, reverse = false, limit, share }: ReadOptions): AsyncGenerator<StoredRow[]> {
     const { oldRows, oldRowsEnd } = GENERATION_PARTS

@@ -16,7 +16,7 @@ export class SizeEstimate {
   async * measure (pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const piece of pieces) {
       const { count } = this.check.found
-      if (count > this.#cells) this.#cellBytes += piece.length
+      if (this.#cells < (this.check.expected.tally?.count ?? count)) this.#cellBytes += piece.length
       this.#cells = count
       yield piece
     }

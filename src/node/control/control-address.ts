@@ -28,6 +28,8 @@ export interface ControlGreeting {
   readonly failedJoins: Readonly<Record<string, string>>
   /** Whether the data directory was renamed. */
   readonly isMoved: boolean
+  /** The namespaces that still have rows of format 6 or earlier in the files. Absent up to 0.8.0. */
+  readonly unmigrated?: readonly string[]
 }
 
 /** Path of a socket or a named pipe. Dispose it once the socket is not needed any more. */

@@ -23,10 +23,14 @@ const GROWTH = 5 / 4
 
 const markOf = (namespace: string, slot: number): Uint8Array => concat(nodeKey(`old-rows${namespace}\0`), u32(slot))
 
-export const hasOldRows = (store: OrderedStore, namespace: string, slot: number): boolean => store.getNow(markOf(namespace, slot)) !== undefined
+export function hasOldRows (store: OrderedStore, namespace: string, slot: number): boolean {
+  return store.getNow(markOf(namespace, slot)) !== undefined
+}
 
 /** Returns the operation that allows the erasure. It must be in the batch that switches the slot to its segments. */
-export const migratedOldRows = (namespace: string, slot: number): StoreOp => ({ type: 'put', key: markOf(namespace, slot), value: MIGRATED })
+export function migratedOldRows (namespace: string, slot: number): StoreOp {
+  return { type: 'put', key: markOf(namespace, slot), value: MIGRATED }
+}
 
 export const forgetOldRows = (namespace: string, slot: number): StoreOp => ({ type: 'del', key: markOf(namespace, slot) })
 

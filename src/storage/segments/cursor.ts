@@ -143,8 +143,9 @@ export class Cursor {
 
   /** The segment that begins with the present row, if no other run has a key in its range. Only for an ascending cursor. */
   get wholeSegment (): Segment | undefined {
-    const [top, second] = [this.#cursors[0], this.#cursors.at(1)]
+    const top = this.#cursors[0]
     if (!top.isAtWholeSegment) return undefined
+    const second = this.#cursors.at(1)
     return second === undefined || compareRow(second.page, second.row, top.segment.facts.last) > 0 ? top.segment : undefined
   }
 

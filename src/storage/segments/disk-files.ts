@@ -97,10 +97,12 @@ export class DiskFiles implements SegmentFiles {
   async warm (path: SegmentPath, from: number, to: number): Promise<void> {
     const file = this.#file(path)
     if (file === undefined) return
-    if (forWarming === undefined || forWarming.length < to - from) forWarming = new Uint8Array(to - from)
+    const out = forWarming ??= new Uint8Array(1 << 20)
     file.warming++
     try {
-      await this.#track(promisify(read)(file.descriptor, forWarming, 0, to - from, from))
+      for (let at = from; at < to && !file.isClosed; at += out.length) {
+        await this.#track(promisify(read)(file.descriptor, out, 0, Math.min(out.length, to - at), at))
+      }
     } catch (error) {
       // The read of the page will meet the same sector, and report the damage.
       if (!isUnreadable(error)) throw diskError(this.directory, error)

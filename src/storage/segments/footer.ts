@@ -27,6 +27,13 @@ export function filterHash (bytes: Uint8Array, at = 0, end = bytes.length): numb
   return remix(hash)
 }
 
+/** Returns the shortest beginning of a page's first key that is above the last key before it. */
+export function separatorOf (before: Uint8Array, first: Uint8Array): Uint8Array {
+  let same = 0
+  while (same < before.length && before[same] === first[same]) same++
+  return first.slice(0, same + 1)
+}
+
 /**
  * The index and the Bloom filter of a segment. It has three numbers of 4 bytes for each page: its end, its size before compression, and
  * the end of its separator. The separators follow, and the filter takes the rest.

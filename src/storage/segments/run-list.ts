@@ -62,7 +62,12 @@ export class RunList implements RowSource {
     const { runs, shelf } = this
     const held = segmentsOf(runs)
     shelf.hold(held)
-    return { runs, read: options => readPages(runs, options), [Symbol.dispose]: () => { shelf.release(held.splice(0)) } }
+    return {
+      runs,
+      read: options => readPages(runs, options),
+      readParts: (options, takesWhole) => readPages(runs, options, takesWhole),
+      [Symbol.dispose]: () => { shelf.release(held.splice(0)) }
+    }
   }
 
   /** Changes run one at a time. Two that wait together must not remove the same run. */

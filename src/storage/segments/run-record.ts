@@ -1,11 +1,11 @@
 import { copyOf } from '../../base/bytes.js'
 import { Reader, verifyChecksum, withChecksum, Writer } from '../../base/codec.js'
 import { Run } from './run.js'
+import { KEY_BYTES } from './segment.js'
 import type { Segment, SegmentFacts } from './segment.js'
 
 /** Continues the numbers of the other records of a group. */
 const RUNS = 21
-const KEY_BYTES = 32
 
 /** The record that lists the segments of a generation, with their keys. The vault seals it like any other record. */
 export interface RunRecord {

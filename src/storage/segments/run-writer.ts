@@ -3,10 +3,11 @@ import { u64 } from '../../base/codec.js'
 import { runInTurns } from '../../scheduling/steps.js'
 import { endOf, sizeOfRow, writeRow } from './page.js'
 import { SegmentBuilder } from './segment-builder.js'
+import { Segment } from './segment.js'
 import type { Share } from '../../scheduling/scheduler.js'
 import type { StoreOp } from '../entry-store.js'
 import type { RowPlace } from './cursor.js'
-import type { Segment } from './segment.js'
+import type { BuiltSegment } from './segment-builder.js'
 import type { Shelf } from './shelf.js'
 
 export interface WriterOptions {
@@ -32,12 +33,13 @@ export class RunWriter implements AsyncDisposable {
   filled = 0
   #builder: SegmentBuilder
   /** Comes after `#segments` in the run. */
-  readonly #queue: Array<SegmentBuilder | Segment> = []
+  readonly #queue: Array<SegmentBuilder | BuiltSegment | Segment> = []
   readonly #segments: Segment[] = []
   #ops: StoreOp[] = []
   #waitingBytes = 0
   #writing: Promise<void> | undefined
   #work = 0
+  #isEnding = false
 
   constructor (private readonly shelf: Shelf, private readonly options: WriterOptions) {
     this.#builder = new SegmentBuilder(shelf.shared.sizes)
@@ -68,8 +70,8 @@ export class RunWriter implements AsyncDisposable {
     this.#builder.added()
   }
 
-  /** Adds a stored segment as it is. */
-  keep (segment: Segment): void {
+  /** Adds a segment as it is: one of this shelf, or one that has come from elsewhere. */
+  keep (segment: Segment | BuiltSegment): void {
     this.#cut()
     this.#queue.push(segment)
   }
@@ -80,11 +82,10 @@ export class RunWriter implements AsyncDisposable {
   async pause (): Promise<void> {
     const { share, signal } = this.options
     for (const next of this.#queue.splice(0)) {
-      if (next instanceof SegmentBuilder) await this.#store(next)
-      else {
+      if (next instanceof Segment) {
         this.shelf.hold([next])
         this.#segments.push(next)
-      }
+      } else await this.#store(next)
     }
     if (share.isOver) await share.turn()
     signal?.throwIfAborted()
@@ -92,6 +93,7 @@ export class RunWriter implements AsyncDisposable {
 
   /** Returns the segments, and the operations that must be in the batch of their record. */
   async end (): Promise<{ segments: readonly Segment[], ops: readonly StoreOp[] }> {
+    this.#isEnding = true
     this.#cut()
     await this.pause()
     await this.#writing
@@ -119,19 +121,20 @@ export class RunWriter implements AsyncDisposable {
     this.#builder = new SegmentBuilder(this.shelf.shared.sizes)
   }
 
-  async #store (builder: SegmentBuilder): Promise<void> {
+  async #store (next: SegmentBuilder | BuiltSegment): Promise<void> {
     const { shelf, options: { share, takeRoom } } = this
     const id = shelf.nextId++
-    const built = await runInTurns(builder.finish(shelf.shared.secret, concat(shelf.prefix, u64(id))), share)
+    const builder = next instanceof SegmentBuilder ? next : undefined
+    const built = builder ? await runInTurns(builder.finish(shelf.shared.secret, concat(shelf.prefix, u64(id))), share) : next as BuiltSegment
     await this.#writing
     await takeRoom?.(built.stored.length)
     const segment = shelf.create(id, built)
     this.#segments.push(segment)
     this.#writing = shelf.write(segment, built).then(async ops => {
-      if (ops.length === 0) return builder.free()
+      if (ops.length === 0) return builder?.free()
       this.#ops.push(...ops)
       // The operations keep the whole buffer in memory.
-      if ((this.#waitingBytes += builder.bytes.length) < WAITING_BYTES || this.#builder.rowBytes === 0) return
+      if ((this.#waitingBytes += (builder?.bytes ?? built.stored).length) < WAITING_BYTES || this.#isEnding) return
       this.#waitingBytes = 0
       await shelf.slot.store.batch(this.#ops.splice(0), { sync: true })
     })

@@ -4,7 +4,7 @@ import { allocateShared, copyOf } from '../../base/bytes.js'
 import { u64 } from '../../base/codec.js'
 import { free } from '../../base/memory/free.js'
 import { sealAt, TAG_BYTES } from '../../crypto/index.js'
-import { filterHash, Footer } from './footer.js'
+import { filterHash, Footer, separatorOf } from './footer.js'
 import { isDeletion, keyEndOf, ROW_HEAD } from './page.js'
 import { NO_BYTES } from './segment.js'
 import type { Steps } from '../../scheduling/steps.js'
@@ -74,11 +74,7 @@ export class SegmentBuilder {
     this.#hashes.push(filterHash(bytes, key, keyEnd))
     if (isDeletion(bytes, row)) this.#deletions++
     if (row === 0) this.#first = bytes.slice(key, keyEnd)
-    else if (row === this.#pageStart) {
-      let same = 0
-      while (same < this.#last.length && this.#last[same] === bytes[key + same]) same++
-      this.#separator = bytes.slice(key, key + same + 1)
-    }
+    else if (row === this.#pageStart) this.#separator = separatorOf(this.#last, bytes.subarray(key, keyEnd))
   }
 
   /**

@@ -1,6 +1,7 @@
 import { zstdDecompressSync } from 'node:zlib'
 import { asPlainBytes } from '../../base/bytes.js'
 import { free } from '../../base/memory/free.js'
+import { CodecError } from '../../base/codec.js'
 import { openAt } from '../../crypto/index.js'
 import { Footer } from './footer.js'
 import { compareRow, endOf, isDeletion, keyEndOf } from './page.js'
@@ -33,11 +34,36 @@ export interface SegmentSource {
   readonly cache: SharedBudget<Segment>
 }
 
+export const KEY_BYTES = 32
 export const NO_BYTES = new Uint8Array(0)
 /** The result of a lookup that has found a deletion. */
 export const DELETED = Symbol('deleted')
 /** A larger page is not kept for the next lookup. */
 const MAX_KEPT_PAGE = 16 * 1024
+
+/** @throws CodecError */
+export function openPart (key: Uint8Array, number: number, sealed: Uint8Array): Uint8Array {
+  try {
+    return openAt(key, number, sealed, NO_BYTES)
+  } catch {
+    throw new CodecError('a page of a segment does not match its tag')
+  }
+}
+
+/**
+ * Decompresses a page, unless `unpackedBytes` is 0.
+ *
+ * @throws CodecError
+ */
+export function unpack (opened: Uint8Array, unpackedBytes: number): Uint8Array {
+  if (unpackedBytes === 0) return opened
+  try {
+    // With exactly enough room, zlib would allocate another buffer.
+    return asPlainBytes(zstdDecompressSync(opened, { chunkSize: unpackedBytes + 1, maxOutputLength: unpackedBytes }))
+  } catch (error) {
+    throw new CodecError(`a page of a segment cannot be decompressed (${(error as Error).message})`)
+  }
+}
 
 /**
  * Sorted rows that never change. A segment consists of pages and a footer. Each of these parts is sealed with AES-256-GCM and the
@@ -91,11 +117,11 @@ export class Segment {
    */
   page (number: number): Uint8Array {
     const { footer } = this
-    const opened = this.#open(number, footer.startOf(number), footer.endOf(number))
-    const unpackedBytes = footer.unpackedBytesOf(number)
-    // With exactly enough room, zlib would allocate another buffer.
-    return unpackedBytes === 0 ? opened : asPlainBytes(zstdDecompressSync(opened, { chunkSize: unpackedBytes + 1 }))
+    return unpack(this.#open(number, footer.startOf(number), footer.endOf(number)), footer.unpackedBytesOf(number))
   }
+
+  /** See `SegmentSource.read`. */
+  sealedPart (number: number, from: number, to: number): Uint8Array { return this.source.read(this.facts, number, from, to) }
 
   async warm (from: number, to: number): Promise<void> { await this.source.warm(this.facts, from, Math.min(to, this.facts.bytes)) }
 
@@ -114,9 +140,9 @@ export class Segment {
   }
 
   #open (number: number, from: number, to: number): Uint8Array {
-    const sealed = this.source.read(this.facts, number, from, to)
+    const sealed = this.sealedPart(number, from, to)
     try {
-      return openAt(this.facts.key, number, sealed, NO_BYTES)
+      return openPart(this.facts.key, number, sealed)
     } catch (error) {
       throw this.source.damage(`a page of segment ${this.facts.id} of its rows does not match its tag`, error)
     }
