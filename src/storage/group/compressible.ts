@@ -21,23 +21,34 @@ const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2
  */
 export function isCompressible (data: Uint8Array): boolean {
   const step = (data.length - PROBE_BYTES) / PROBES
-  const starts = Array.from({ length: PROBES }, (_, i) => Math.floor((i + i * GOLDEN_RATIO % 1) * step))
-  const repeats = new RepeatFinder(data)
-  let redundant = 0
-  return starts.some(start => (varietyAt(data, start) < RANDOM_VARIETY || repeats.isRepeat(start)) && ++redundant > PROBES * WORTHWHILE)
+  const view = new DataView(data.buffer, data.byteOffset, data.length)
+  const repeats = new RepeatFinder(view)
+  let missing = Math.floor(PROBES * WORTHWHILE) + 1
+  // Stops as soon as the remaining probes cannot change the result.
+  for (let i = 0; missing > 0 && missing <= PROBES - i; i++) {
+    const start = Math.floor((i + i * GOLDEN_RATIO % 1) * step)
+    if (varietyAt(view, start) < RANDOM_VARIETY || repeats.isRepeat(start)) missing--
+  }
+  return missing === 0
 }
 
+/** Has a 1 for each byte that occurs in the present probe. */
 const seen = new Uint8Array(256)
+const seenWords = new Int32Array(seen.buffer)
 
-/** Returns the number of different bytes in a probe. */
-function varietyAt (data: Uint8Array, start: number): number {
-  seen.fill(0)
-  let variety = 0
-  for (let i = start; i < start + PROBE_BYTES; i++) {
-    variety += 1 - seen[data[i]]
-    seen[data[i]] = 1
+/** Returns the number of different bytes in a probe. It works on four bytes at a time, which is twice as fast. */
+function varietyAt (view: DataView, start: number): number {
+  for (let at = start; at < start + PROBE_BYTES; at += 4) {
+    const word = view.getInt32(at, true)
+    seen[word & 0xff] = seen[word >>> 8 & 0xff] = seen[word >>> 16 & 0xff] = seen[word >>> 24] = 1
   }
-  return variety
+  // Each byte of the sum counts up to 64, so none overflows into the next.
+  let sum = 0
+  for (let i = 0; i < seenWords.length; i++) {
+    sum += seenWords[i]
+    seenWords[i] = 0
+  }
+  return (sum & 0xff) + (sum >>> 8 & 0xff) + (sum >>> 16 & 0xff) + (sum >>> 24)
 }
 
 /** The last remembered position of four bytes, by their hash. It is reused, because it is half as large as a chunk. */
@@ -48,8 +59,8 @@ class RepeatFinder {
   readonly #view: DataView
   #scanned = 0
 
-  constructor (data: Uint8Array) {
-    this.#view = new DataView(data.buffer, data.byteOffset, data.length)
+  constructor (view: DataView) {
+    this.#view = view
     lastPositions.fill(-1)
   }
 
