@@ -88,7 +88,7 @@ export const fences = [
   }),
   {
     path: 'base/memory/free.ts',
-    only: ['wire/', 'storage/', 'mesh/libp2p/', 'crypto/aead.ts'],
+    only: ['wire/', 'storage/', 'mesh/libp2p/', 'crypto/aead.ts', 'engine/snapshots/outgoing-stream.ts'],
     why: 'a freed buffer reads as empty, without an error'
   },
   {

@@ -23,6 +23,12 @@ export function markFreeable (bytes: Uint8Array): Uint8Array {
   return bytes
 }
 
+/** Like {@link markFreeable}, for a view. Freeing it frees its whole buffer, so the caller must own all of that. */
+export function markViewFreeable (view: Uint8Array): Uint8Array {
+  if (view.length >= MIN_BYTES) freeable.add(view)
+  return view
+}
+
 /** Returns an array without its header, which the caller has read. The result is marked if the array was. */
 export function withoutHeader (bytes: Uint8Array, headerBytes: number): Uint8Array {
   const body = bytes.subarray(headerBytes)

@@ -1,4 +1,5 @@
 import { readAhead } from '../../base/async/read-ahead.js'
+import { free } from '../../base/memory/free.js'
 import { asError, BusyError, DiskFullError, MalformedFrameError, UnavailableError } from '../../errors.js'
 import { CHUNK_BYTES, ChunkTally, compressChunks, MAX_CHUNK_WINDOW, rechunk } from '../../storage/group/chunks.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -56,6 +57,7 @@ export class OutgoingStream implements OutgoingSnapshot {
     this.#restartIdleTimer()
   }
 
+  /** A chunk is freed when a whole window of later ones has been read. A caller that needs it for longer must copy it. */
   async * chunks (from: number): AsyncGenerator<SnapshotChunk> {
     for (let seq = from; ; seq++) {
       const chunk = await this.#chunk(seq).catch((thrown: unknown) => {
@@ -116,7 +118,7 @@ export class OutgoingStream implements OutgoingSnapshot {
       this.#tally.add(next.value)
       this.#kept.push({ seq, hash, data, total: Math.max(seq + 1, Math.ceil((view.estimateBytes?.() ?? 0) / CHUNK_BYTES)) + 1 })
     }
-    if (this.#kept.length > KEPT_CHUNKS) this.#kept.shift()
+    if (this.#kept.length > KEPT_CHUNKS) free((this.#kept.shift() as SnapshotChunk).data)
     keeping.delete(this)
     const [stalest] = keeping.add(this)
     if (keeping.size > MAX_KEEPING) stalest.close()

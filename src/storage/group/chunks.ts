@@ -4,7 +4,8 @@ import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zli
 import { MalformedFrameError } from '../../errors.js'
 import { readAhead } from '../../base/async/read-ahead.js'
 import { CodecError } from '../../base/codec.js'
-import { asPlainBytes, concat, equalBytes } from '../../base/bytes.js'
+import { allocateShared, asPlainBytes, concat, copyOf, equalBytes } from '../../base/bytes.js'
+import { free, freeIfMarked, markFreeable } from '../../base/memory/free.js'
 import { isCompressible } from './compressible.js'
 import { isId } from './records.js'
 import type { SnapshotChunk, SnapshotManifest } from '../types.js'
@@ -39,15 +40,21 @@ const ONE_TRIP = { chunkSize: MAX_STORED_CHUNK }
 export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHash('sha256').update(bytes).digest())
 
 /**
- * Compresses a chunk. Each chunk is compressed by itself, so that a transfer can resume at any chunk.
+ * Compresses a chunk. Each chunk is compressed by itself, so that a transfer can resume at any chunk. A large result has a buffer of
+ * its own, so the caller may free it.
  */
 export async function compress (raw: Uint8Array): Promise<Uint8Array> {
   if (raw.length <= SMALL_BYTES) return deflateRawSync(raw, LEVEL)
-  return await promisify(deflateRaw)(raw, { ...isCompressible(raw) ? LEVEL : STORED, ...ONE_TRIP })
+  const output = await promisify(deflateRaw)(raw, { ...isCompressible(raw) ? LEVEL : STORED, ...ONE_TRIP })
+  // The output is a view of zlib's whole buffer, however short it is.
+  const data = copyOf(output)
+  if (output.buffer.byteLength === ONE_TRIP.chunkSize) free(new Uint8Array(output.buffer))
+  return data
 }
 
 /**
  * Decompresses a chunk. It refuses more than {@link CHUNK_BYTES}, because a few bytes from a peer could otherwise expand to gigabytes.
+ * Frees `data` if it is marked as freeable.
  *
  * @throws CodecError
  */
@@ -57,17 +64,21 @@ export async function decompress (data: Uint8Array): Promise<Uint8Array> {
     return asPlainBytes(await promisify(inflateRaw)(data, { ...BOUND, ...ONE_TRIP }))
   } catch (error) {
     throw new CodecError(`a chunk cannot be decompressed (${(error as Error).message})`)
+  } finally {
+    freeIfMarked(data)
   }
 }
 
 /** A compressed chunk, and the length that it had before. */
 export interface CompressedChunk { readonly hash: Uint8Array, readonly data: Uint8Array, readonly rawBytes: number }
 
-/** Compresses each piece of {@link rechunk}, while the next one is read. */
+/** Compresses each piece of {@link rechunk}, while the next one is read. Frees the pieces that are marked as freeable. */
 export async function * compressChunks (pieces: AsyncIterable<Uint8Array>): AsyncGenerator<CompressedChunk> {
   for await (const raw of readAhead(pieces)) {
+    const rawBytes = raw.length
     const data = await compress(raw)
-    yield { hash: sha256(data), data, rawBytes: raw.length }
+    freeIfMarked(raw)
+    yield { hash: sha256(data), data, rawBytes }
   }
 }
 
@@ -127,10 +138,10 @@ export function checkManifest (manifest: SnapshotManifest): void {
 
 /**
  * Cuts a stream into pieces of exactly {@link CHUNK_BYTES}; the last one may be shorter. It holds one piece at a time, and never reuses a
- * piece's memory.
+ * piece's memory. Whole pieces are marked as freeable.
  */
 export async function * rechunk (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let piece = new Uint8Array(CHUNK_BYTES)
+  let piece = allocateShared(CHUNK_BYTES)
   let used = 0
   for await (const part of source) {
     for (let offset = 0; offset < part.length;) {
@@ -139,11 +150,12 @@ export async function * rechunk (source: AsyncIterable<Uint8Array>): AsyncGenera
       used += take
       offset += take
       if (used === CHUNK_BYTES) {
-        yield piece
-        piece = new Uint8Array(CHUNK_BYTES)
+        yield markFreeable(piece)
+        piece = allocateShared(CHUNK_BYTES)
         used = 0
       }
     }
   }
-  if (used > 0) yield piece.subarray(0, used)
+  if (used > 0) yield piece.slice(0, used)
+  free(piece)
 }

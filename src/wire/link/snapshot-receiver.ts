@@ -1,5 +1,6 @@
 import { BusyError, MalformedFrameError, RaftMeshError, UnavailableError, asError } from '../../errors.js'
 import { MAX_CHUNK_WINDOW } from '../../storage/group/chunks.js'
+import { takePart } from '../stream/frames.js'
 import { decodeOffer, encodeAccept, encodeAck, encodeDone, encodeRefusal } from './link-frames.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 import type { SnapshotChannel } from './snapshot-channel.js'
@@ -45,8 +46,8 @@ export class SnapshotReceiver {
     if (frame.offer !== undefined) this.#push({ kind: 'offer', offer: decodeOffer(frame.offer, this.peer, this.self) })
     else if (frame.chunk !== undefined) {
       const { hash, data } = frame.chunk
-      // Copy the bytes, because they are views of a socket's buffer and have to wait for the disk.
-      this.#push({ kind: 'chunk', chunk: { ...frame.chunk, hash: hash.slice(), data: data.slice() } })
+      // The bytes are views of the frame, and have to wait for the disk.
+      this.#push({ kind: 'chunk', chunk: { ...frame.chunk, hash: hash.slice(), data: takePart(data) } })
     } else if (frame.done !== undefined) this.#push({ kind: 'done' })
   }
 

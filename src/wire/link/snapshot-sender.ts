@@ -1,8 +1,10 @@
 import { pipe } from 'it-pipe'
 import { RecentAmount } from '../../base/recent-amount.js'
 import { MalformedFrameError, TooLargeError, UnavailableError, errorFromWire, asError } from '../../errors.js'
+import { freeWhenEncrypted } from '../../mesh/libp2p/spent-frames.js'
 import { MAX_CHUNK_WINDOW } from '../../storage/group/chunks.js'
 import { FramedStream } from '../stream/framed-stream.js'
+import { hasOwnBuffer } from '../stream/writer.js'
 import {
   BOX_OVERHEAD, MAJOR, MINOR, decodeLinkFrame, encodeBatches, encodeChunk, encodeDone, encodeHello, encodeOffer, decodeHello
 } from './link-frames.js'
@@ -165,7 +167,9 @@ class Sender {
   #send (frame: Uint8Array): void {
     const seal = this.#seal
     const sealing = this.#sealing
-    this.#framed.send([seal === undefined || sealing === undefined ? frame : encodeBatches([], [seal.box(sealing.group, frame)])])
+    const sent = seal === undefined || sealing === undefined ? frame : encodeBatches([], [seal.box(sealing.group, frame)])
+    if (hasOwnBuffer(sent)) freeWhenEncrypted(sent)
+    this.#framed.send([sent])
   }
 
   /**

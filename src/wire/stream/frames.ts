@@ -3,7 +3,7 @@ import { isBytes } from '../../base/realms.js'
 import { isPaddedVarint, readVarint, varintEnd, varintSize, writeVarint } from '../../base/varint.js'
 import { allocateShared, asPlainBytes, concatShared } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
-import { freeIfMarked, isWorthFreeing } from '../../base/memory/free.js'
+import { freeIfMarked, isWorthFreeing, markFreeable, markViewFreeable } from '../../base/memory/free.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024
@@ -35,6 +35,8 @@ function decodeLength (bytes: Uint8Array, start: number): number | undefined {
 
 /** The buffers in which a decoder has joined the parts of large frames. */
 const joined = new WeakSet<ArrayBufferLike>()
+/** Those of them that hold a single frame, and no part of the next one. */
+const singleFrames = new WeakSet<ArrayBufferLike>()
 
 /**
  * Returns whether a large part of a decoded frame may be overwritten with its plain text. A transport may still use the memory of frames
@@ -42,6 +44,14 @@ const joined = new WeakSet<ArrayBufferLike>()
  */
 export function isOwnedPart ({ length, buffer }: Uint8Array): boolean {
   return length >= LARGE_FRAME_BYTES && 2 * length > buffer.byteLength && joined.has(buffer)
+}
+
+/**
+ * Returns a part of a decoded frame that the caller can keep, marked as freeable. It is a copy, unless the frame is alone in a buffer of
+ * the decoder. The caller must keep no other view of that frame.
+ */
+export function takePart (part: Uint8Array): Uint8Array {
+  return isOwnedPart(part) && singleFrames.has(part.buffer) ? markViewFreeable(part) : markFreeable(part.slice())
 }
 
 /** Splits the data of a stream into frames. A frame that is too long is refused as soon as its length has been read. */
@@ -81,6 +91,7 @@ export class FrameDecoder {
         this.#keep(bytes, at, end - bytes.byteLength)
         return
       }
+      if (at === 0 && end === bytes.byteLength && length >= LARGE_FRAME_BYTES && joined.has(bytes.buffer)) singleFrames.add(bytes.buffer)
       at = end
       if (length > 0) yield bytes.subarray(start, end)
     }

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { NEEDED_SETS } from '../../../src/base/command-set.js'
 import { MAX_KEEPING, OutgoingStream, STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
@@ -350,4 +351,18 @@ it('a node keeps the chunks of only a few streams, and not at the cost of one th
     await open(number).next()
   }
   expect(ended).toEqual([1, 2])
+})
+
+it('a stream frees a chunk only when no transfer can resume at it', async () => {
+  const piece = randomBytes(CHUNK_BYTES)
+  const stream = new OutgoingStream({
+    clock: new World().clock, keeping: new Set(), id: 'a', meta: undefined as never, check: () => {}, onEnd: () => {},
+    view: { index: 1, close: async () => {}, source: (async function * () { for (;;) yield piece })() }
+  })
+  const read: SnapshotChunk[] = []
+  for await (const chunk of stream.chunks(0)) if (read.push(chunk) === MAX_CHUNK_WINDOW + 3) break
+  expect((await stream.chunks(2).next()).value).toBe(read[2])
+  await expect(stream.chunks(1).next()).rejects.toThrow('no longer in memory')
+  // The stream is closed now, and a transfer may still hold its last chunks.
+  expect(read.filter(({ data }) => data.length === 0).map(({ seq }) => seq)).toEqual([0, 1])
 })

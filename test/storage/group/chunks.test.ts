@@ -1,7 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { deflateRawSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { CHUNK_BYTES, compress, decompress, MAX_STORED_CHUNK } from '../../../src/storage/group/chunks.js'
+import { markFreeable } from '../../../src/base/memory/free.js'
+import { CHUNK_BYTES, compress, compressChunks, decompress, MAX_STORED_CHUNK, rechunk } from '../../../src/storage/group/chunks.js'
+import { isCompressible } from '../../../src/storage/group/compressible.js'
+import { collect, stream } from '../support.js'
 
 it('compresses base64, and a random value that is repeated', async () => {
   expect((await compress(Buffer.from(randomBytes(CHUNK_BYTES * 3 / 4).toString('base64')))).length).toBeLessThan(0.8 * CHUNK_BYTES)
@@ -44,4 +47,34 @@ it.for<[string, () => Buffer]>([
 ])('only frames %s', async ([, make]) => {
   const raw = make()
   expect(Buffer.from(await compress(raw)).equals(deflateRawSync(raw, { level: 0, chunkSize: MAX_STORED_CHUNK }))).toBe(true)
+})
+
+it.for([[127, true], [128, false]] as const)('judges probes of %i different bytes exactly', ([variety, expected]) => {
+  // Data of the length of one probe has no repeats before that probe.
+  for (const first of [0, 1, 128]) expect(isCompressible(Uint8Array.from({ length: 256 }, (_, i) => first + i % variety))).toBe(expected)
+})
+
+it('returns a compressed chunk that keeps no more memory than its length', async () => {
+  for (const raw of [documents(CHUNK_BYTES), noise(CHUNK_BYTES, 0)]) {
+    const data = await compress(raw)
+    expect(data.buffer.byteLength).toBe(data.length)
+  }
+})
+
+it('frees the pieces of rechunk when they are compressed, and never the bytes of the source', async () => {
+  const source = [noise(CHUNK_BYTES, 0), noise(CHUNK_BYTES + 10_000, 1)]
+  const pieces = await collect(rechunk(stream(...source)))
+  const chunks = await collect(compressChunks(stream(...pieces, source[0])))
+  expect(chunks.map(({ rawBytes }) => rawBytes)).toEqual([CHUNK_BYTES, CHUNK_BYTES, 10_000, CHUNK_BYTES])
+  expect([...pieces.slice(0, 2), ...source].map(({ length }) => length)).toEqual([0, 0, CHUNK_BYTES, CHUNK_BYTES + 10_000])
+  const raw = await Promise.all(chunks.map(async ({ data }) => await decompress(data)))
+  expect(Buffer.concat(raw).equals(Buffer.concat([...source, source[0]]))).toBe(true)
+})
+
+it('frees a decompressed chunk only if it is marked as freeable', async () => {
+  const raw = noise(CHUNK_BYTES, 0)
+  const data = await compress(raw)
+  expect(raw.equals(await decompress(data))).toBe(true)
+  expect(raw.equals(await decompress(markFreeable(data)))).toBe(true)
+  expect(data.length).toBe(0)
 })

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { onEncrypted } from '../../../src/mesh/libp2p/spent-frames.js'
 import { encodeAccept, encodeAck } from '../../../src/wire/link/link-frames.js'
 import { sendSnapshot } from '../../../src/wire/link/snapshot-sender.js'
 import { FramedStream } from '../../../src/wire/stream/framed-stream.js'
@@ -36,6 +37,24 @@ describe('the sender of a snapshot', () => {
       acked += count
       await clock.advance(201)
     }
+    stop.abort(new Error('enough'))
+    await expect(sending).rejects.toThrow('enough')
+  })
+
+  it('frees the frame of a chunk when it is encrypted, and leaves the chunk to its owner', async () => {
+    const [stream, stop, data] = [new FakeStream(), new AbortController(), new Uint8Array(100_000)]
+    const send = vi.spyOn(FramedStream.prototype, 'send')
+    const offer = { clusterId: new Uint8Array(32), from: 'a.1', to: 'b.1', term: 1, manifest: { ...manifest, chunks: 1 } }
+    async function * oneChunk (): AsyncGenerator<SnapshotChunk> { yield { seq: 0, hash: new Uint8Array(32), data } }
+    const sending = sendSnapshot(stream.asStream, offer, oneChunk, { signal: stop.signal, clock: new ManualClock(), maxFrameBytes: 1 << 20 })
+    await settle()
+    stream.deliver(joinFrames([encodeAccept(0)]))
+    await settle()
+    const [[frame]] = send.mock.calls[1]
+    expect(frame.length).toBeGreaterThan(data.length)
+    onEncrypted([frame])
+    await settle()
+    expect([frame.length, data.length]).toEqual([0, 100_000])
     stop.abort(new Error('enough'))
     await expect(sending).rejects.toThrow('enough')
   })

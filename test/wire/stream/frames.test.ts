@@ -3,8 +3,8 @@ import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it } from 'vitest'
 import { varintSize } from '../../../src/base/varint.js'
 import { MalformedFrameError } from '../../../src/errors.js'
-import { markFreeable } from '../../../src/base/memory/free.js'
-import { FrameDecoder, joinFrames, packFrames } from '../../../src/wire/stream/frames.js'
+import { freeIfMarked, markFreeable } from '../../../src/base/memory/free.js'
+import { FrameDecoder, joinFrames, packFrames, takePart } from '../../../src/wire/stream/frames.js'
 
 /** Decodes the bytes in pieces of these sizes. */
 function read (bytes: Uint8Array, cuts: readonly number[], max = 1 << 20): Uint8Array[] {
@@ -33,6 +33,32 @@ describe('parts of a frame that were marked as freeable', () => {
     const [decoder, parts] = [new FrameDecoder(1 << 20), threeParts()]
     expect(parts.flatMap(part => [...decoder.decode(new Uint8ArrayList(part))])).toEqual(sent)
     expect(parts.map(part => part.length)).toEqual([10_000, 10_000, 10_000])
+  })
+})
+
+describe('a part that is taken from a frame', () => {
+  const [large, small] = [new Uint8Array(30_000).fill(1), new Uint8Array(100).fill(2)]
+
+  it('is no copy if the frame is alone in a buffer of the decoder, and frees that buffer', () => {
+    const [frame] = read(joinFrames([large]), [10_000])
+    const part = takePart(frame.subarray(50))
+    expect(Buffer.compare(part, large.subarray(50))).toBe(0)
+    expect([freeIfMarked(part), frame.length]).toEqual([true, 0])
+  })
+
+  it.for([
+    { when: 'the frame came in one piece', sent: [large], cuts: [40_000], from: 0 },
+    { when: 'another frame follows in its buffer', sent: [large, small], cuts: [10_000, 40_000], from: 0 },
+    { when: 'the beginning of another frame follows in its buffer', sent: [large, small], cuts: [10_000, 20_050], from: 0 },
+    { when: 'another frame precedes it in its buffer', sent: [small, large], cuts: [50, 40_000], from: 0 },
+    { when: 'it is the smaller part of its frame', sent: [large], cuts: [10_000], from: 16_000 }
+  ])('is a copy if $when', ({ sent, cuts, from }) => {
+    const frames = read(joinFrames(sent), cuts)
+    const frame = frames[sent.indexOf(large)]
+    const part = takePart(frame.subarray(from))
+    expect(part.buffer === frame.buffer).toBe(false)
+    expect(freeIfMarked(part)).toBe(true)
+    expect(frames.map((got, i) => Buffer.compare(got, sent[i]))).toEqual(sent.map(() => 0))
   })
 })
 

@@ -54,7 +54,9 @@ export class WindowedNetwork extends SimNetwork {
       const unacknowledged: Array<Promise<void>> = []
       for await (const chunk of chunks(staging.next)) {
         if (unacknowledged.length === window) await unacknowledged.shift()
-        const acknowledged = send(chunk.end === undefined ? `chunk ${chunk.seq}` : 'end', async () => { await staging.write(chunk) })
+        // As on a real network, the receiver gets bytes of its own. The sender frees its chunks.
+        const copy = { ...chunk, data: new Uint8Array(chunk.data) }
+        const acknowledged = send(chunk.end === undefined ? `chunk ${chunk.seq}` : 'end', async () => { await staging.write(copy) })
         // The sender gets the error when it waits for this chunk.
         acknowledged.catch(() => {})
         unacknowledged.push(acknowledged)
