@@ -3,11 +3,11 @@ import { describe } from '../base/arguments.js'
 import { COMMAND_SET, commandSetOf } from '../base/command-set.js'
 import { isGroupOrigin } from '../recovery/lineage/origin.js'
 import { BackupError, EncryptionKeyError, messageOf } from '../errors.js'
-import { concat, copyOf, equalBytes, hex } from '../base/bytes.js'
-import { openAt, sealAt, SealError } from '../crypto/index.js'
+import { copyOf, equalBytes, hex } from '../base/bytes.js'
+import { openAt, sealAt, SealError, TAG_BYTES } from '../crypto/index.js'
 import { StreamReader } from '../machine/stream-reader.js'
 import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
-import { decompress, MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
+import { ChunkTally, decompress, MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
 import { u32 } from '../base/codec.js'
 import { decodeLogBlock, encodeLog, MAX_LOG_BLOCK } from './backup-log.js'
 import { warnOnce } from '../base/warn.js'
@@ -18,7 +18,8 @@ import type { Entry } from '../raft/types.js'
 /**
  * A backup file begins with a line of JSON, which `head -1` shows: the {@link BackupHeader}. Records follow: the manifest as
  * JSON, and then each chunk of the snapshot, as the members store it. A record has its length (4 bytes), a hash (32) and the data.
- * In format 2, blocks of log entries follow the chunks.
+ * In format 2, blocks of log entries follow the chunks. In format 3, the manifest lacks the {@link SnapshotTotals}, so that the file can be
+ * written while the state is read. An empty record follows the chunks, and the last record has the totals as JSON.
  *
  * The hash is SHA-256 of the hash before it and the data, and the first one continues from the header's. So no record can be changed, left
  * out or taken from another file unnoticed. With an encryption key, the data is sealed with AES-256-GCM, and the header is authenticated
@@ -49,13 +50,26 @@ export interface BackupHeader {
   readonly key?: { readonly id: string, readonly salt: string } | undefined
 }
 
-/** Describes the snapshot in a backup. The digest is in hex. */
-export interface BackupManifest {
-  readonly id: string
+/** The facts about a snapshot that are known only after its last chunk. The digest is in hex. */
+export interface SnapshotTotals {
   readonly chunks: number
   readonly bytes: number
   readonly storedBytes: number
   readonly digest: string
+}
+
+/**
+ * Describes the snapshot in a backup. In format 3, it has only an estimate of the size of all chunks. That may be far off, so nothing may
+ * be refused because of it.
+ */
+export type BackupManifest = ManifestBase & (
+  (SnapshotTotals & { readonly estimatedBytes?: never }) |
+  (Partial<Record<keyof SnapshotTotals, never>> & { readonly estimatedBytes: number })
+)
+
+/** The fields that the manifests of all formats have. */
+export interface ManifestBase {
+  readonly id: string
   /** Log index, term and time (ms since 1970) of the last command in the snapshot. */
   readonly index: number
   readonly term: number
@@ -84,42 +98,69 @@ export interface OpenedBackup {
   readonly chunks: AsyncIterable<Uint8Array>
   /** The entries after the snapshot, in pages. Only format 2 has any. Read them once, after the chunks. */
   readonly log: AsyncIterable<Entry[]>
+  /** Call it after the last chunk. */
+  readonly totals: () => SnapshotTotals
 }
 
-/** The newest format. Only a backup with a log has it, so that older versions can read all others. */
-const VERSION = 2
+/** The parts of a backup that follow its chunks. */
+interface BackupEnd {
+  /** The entries up to `lastIndex`, if the manifest has that. */
+  readonly log?: AsyncIterable<readonly Entry[]> | undefined
+  /** Called after the last chunk, if the manifest lacks the totals. */
+  readonly totals?: () => SnapshotTotals
+}
+
+/** The newest format. A backup has the oldest one that can hold it, so that older versions can read it. */
+const VERSION = 3
+const WITH_LOG = 2
 const WITHOUT_LOG = 1
+const LENGTH_BYTES = 4
 const HASH_BYTES = 32
 const SALT_BYTES = 32
 export const MAX_HEADER = 4_096
 export const MAX_MANIFEST = 1024 * 1024
+const RECORD_HEAD = LENGTH_BYTES + HASH_BYTES
 
 type HeaderFields = Omit<BackupHeader, 'raftmesh' | 'version' | 'key'>
 
-/** Encodes a backup. With `keys`, it is sealed with the ring's current key. `log` has the entries up to `manifest.lastIndex`. */
+function versionOf ({ estimatedBytes, lastIndex }: BackupManifest): number {
+  return estimatedBytes !== undefined ? VERSION : lastIndex === undefined ? WITHOUT_LOG : WITH_LOG
+}
+
+/** Encodes a backup. With `keys`, it is sealed with the ring's current key. */
 export async function * encodeBackup (
   fields: HeaderFields, manifest: BackupManifest, chunks: AsyncIterable<Uint8Array>, keys: KeyRing | undefined,
-  log?: AsyncIterable<readonly Entry[]>
+  { log, totals }: BackupEnd = {}
 ): AsyncGenerator<Uint8Array> {
   const salt = randomBytes(SALT_BYTES)
   const sealing = keys === undefined ? {} : { key: { id: keys.current.id, salt: hex(salt) } }
-  const version = manifest.lastIndex === undefined ? WITHOUT_LOG : VERSION
+  const version = versionOf(manifest)
   const header: BackupHeader = { raftmesh: 'backup', version, ...fields, ...sealing }
   const line = new TextEncoder().encode(`${JSON.stringify(header)}\n`)
   const key = keys?.current.derive('backup', salt, [fields.namespace])
   let hash = sha256(line)
   let count = 0
   const record = (plain: Uint8Array): Uint8Array => {
-    const data = key === undefined ? plain : sealAt(key, count, plain, line)
+    const whole = new Uint8Array(RECORD_HEAD + plain.length + (key === undefined ? 0 : TAG_BYTES))
+    const data = whole.subarray(RECORD_HEAD)
+    if (key === undefined) data.set(plain)
+    else sealAt(key, count, plain, line, () => data)
     hash = sha256(hash, data)
     count++
-    return concat(u32(data.length), hash, data)
+    whole.set(u32(data.length))
+    whole.set(hash, LENGTH_BYTES)
+    return whole
   }
+  const json = (value: unknown): Uint8Array => record(new TextEncoder().encode(JSON.stringify(value)))
   // A copy, because each record is sealed with the line.
   yield copyOf(line)
-  yield record(new TextEncoder().encode(JSON.stringify(manifest)))
+  yield json(manifest)
   for await (const chunk of chunks) yield record(chunk)
   if (log !== undefined) for await (const block of encodeLog(log)) yield record(block)
+  if (version !== VERSION) return
+  if (totals === undefined) throw new Error('A backup needs the totals of its chunks, in its manifest or at its end')
+  yield record(new Uint8Array(0))
+  yield json(totals())
 }
 
 /**
@@ -128,7 +169,7 @@ export async function * encodeBackup (
  * @throws BackupError if it is not a backup, damaged or incomplete; EncryptionKeyError if `keys` lacks the key
  */
 export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRing | undefined): Promise<OpenedBackup> {
-  const input = new StreamReader(copiesOf(source), () => {
+  const input = new StreamReader(source, () => {
     return new BackupError('The backup ends early, so a part of it is missing: copy the file again')
   })
   const line = await readLine(input)
@@ -136,32 +177,39 @@ export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRi
   const key = keyOf(header, keys)
   let hash = sha256(line)
   let count = 0
-  const record = async (most: number): Promise<Uint8Array> => {
-    const what = count === 0 ? 'its manifest' : `chunk ${count}`
-    const length = Buffer.from(await input.take(4)).readUInt32BE()
+  const record = async (most: number, what = `chunk ${count}`): Promise<Uint8Array> => {
+    const length = Buffer.from(await input.takeCopy(LENGTH_BYTES)).readUInt32BE()
     if (length > most) throw damaged(what)
-    const expected = await input.take(HASH_BYTES)
-    const data = await input.take(length)
+    const expected = await input.takeCopy(HASH_BYTES)
+    const data = await input.takeCopy(length)
     hash = sha256(hash, data)
     if (!equalBytes(hash, expected)) throw damaged(what)
     const at = count++
     return key === undefined ? data : open(key, at, data, line, what)
   }
-  const manifest = parseManifest(await record(MAX_MANIFEST))
+  const manifest = parseManifest(await record(MAX_MANIFEST, 'its manifest'))
   if (header.disputed === true) {
     warnOnce('RAFTMESH_DISPUTED_BACKUP', `The members of ${header.namespace} differed when its backup of ${header.createdAt} was made, ` +
       'so some of its values may be wrong. Keep an earlier backup, and make another one once "raftmesh verify" passes')
   }
   const { lastIndex } = manifest
-  if ((lastIndex === undefined) !== (header.version === WITHOUT_LOG)) throw invalidBackup('its manifest does not match its format')
+  if (versionOf(manifest) !== header.version) throw invalidBackup('its manifest does not match its format')
   if (lastIndex !== undefined && header.revision !== undefined) throw invalidBackup('it has both a revision and a log')
+  if (header.version === VERSION && header.revision === undefined) throw invalidBackup('it has format 3, but no revision')
+  let totals = manifest.estimatedBytes === undefined ? manifest : undefined as SnapshotTotals | undefined
   const checkEnd = async (): Promise<void> => {
     if (!await input.ended()) throw new BackupError('Something follows the end of the backup: copy the file again')
   }
   const chunks = async function * (): AsyncGenerator<Uint8Array> {
     let logFollows = false
     try {
-      for (let i = 0; i < manifest.chunks; i++) yield await record(2 * MAX_STORED_CHUNK)
+      for (let read = 0; read !== totals?.chunks; read++) {
+        const chunk = await record(2 * MAX_STORED_CHUNK)
+        if (chunk.length === 0 && totals === undefined) break
+        checkChunkCount(read + 1)
+        yield chunk
+      }
+      totals ??= checkTotals(parseJson(await record(MAX_MANIFEST, 'its last record'), 'its last record'))
       logFollows = lastIndex !== undefined
       if (!logFollows) await checkEnd()
     } finally {
@@ -187,18 +235,47 @@ export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRi
       await input.close()
     }
   }
-  return { header, manifest, chunks: chunks(), log: log() }
+  const knownTotals = (): SnapshotTotals => {
+    if (totals === undefined) throw new Error('The totals of a backup are known only after its last chunk')
+    return totals
+  }
+  return { header, manifest, chunks: chunks(), log: log(), totals: knownTotals }
+}
+
+/** A chunk as it is stored, with its hash and its content. */
+export interface CheckedChunk { readonly hash: Uint8Array, readonly data: Uint8Array, readonly raw: Uint8Array }
+
+/**
+ * Decompresses the chunks of a backup. It ends only if they are those of the snapshot that the backup describes.
+ *
+ * @throws BackupError
+ */
+export async function * checkedChunks ({ chunks, totals }: OpenedBackup): AsyncGenerator<CheckedChunk> {
+  const tally = new ChunkTally()
+  let bytes = 0
+  for await (const data of chunks) {
+    const raw = await decompress(data).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })
+    const chunk = { hash: sha256(data), data, raw }
+    tally.add(chunk)
+    bytes += raw.length
+    yield chunk
+  }
+  const expected = totals()
+  if (bytes !== expected.bytes) throw invalidBackup(`its chunks have ${bytes} bytes, and its manifest says ${expected.bytes}`)
+  if (tally.chunks !== expected.chunks || tally.storedBytes !== expected.storedBytes || hex(tally.digest()) !== expected.digest) {
+    throw invalidBackup('its chunks do not match its manifest')
+  }
+}
+
+/** Returns the bytes of the snapshot in a backup, with the checks of {@link checkedChunks}. */
+export async function * stateIn (backup: OpenedBackup): AsyncGenerator<Uint8Array> {
+  for await (const { raw } of checkedChunks(backup)) yield raw
 }
 
 /** Returns the first line of a backup that begins with these bytes. It needs no key, and proves nothing. */
 export async function readHeader (beginning: Uint8Array): Promise<BackupHeader> {
   const pieces = async function * (): AsyncGenerator<Uint8Array> { yield beginning }
   return parseHeader(await readLine(new StreamReader(pieces(), foreign)))
-}
-
-/** The source may fill the same buffer again for each piece, and a record can span several pieces. */
-async function * copiesOf (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  for await (const piece of source) yield copyOf(piece)
 }
 
 async function readLine (input: StreamReader): Promise<Uint8Array> {
@@ -219,7 +296,7 @@ export function parseHeader (line: Uint8Array): BackupHeader {
     throw foreign()
   }
   if (header?.raftmesh !== 'backup') throw foreign()
-  if (header.version !== VERSION && header.version !== WITHOUT_LOG) {
+  if (header.version !== VERSION && header.version !== WITH_LOG && header.version !== WITHOUT_LOG) {
     throw new BackupError(`The backup has format ${describe(header.version)}, and this version of raftmesh reads formats up to ` +
       `${VERSION}: use the version that made it, or a newer one`)
   }
@@ -230,26 +307,40 @@ export function parseHeader (line: Uint8Array): BackupHeader {
   return header as BackupHeader
 }
 
-function parseManifest (bytes: Uint8Array): BackupManifest {
-  let manifest: BackupManifest
+function parseJson (bytes: Uint8Array, what: string): object {
   try {
-    manifest = Object(JSON.parse(new TextDecoder().decode(bytes))) as BackupManifest
+    return Object(JSON.parse(new TextDecoder().decode(bytes))) as object
   } catch (cause) {
-    throw invalidBackup('its manifest is not JSON', cause)
+    throw invalidBackup(`${what} is not JSON`, cause)
   }
-  const { id, digest, chunks, bytes: rawBytes, storedBytes, index, term, time, policy = '' } = manifest
-  const isWhole = [chunks, rawBytes, storedBytes, index, term, time, commandSetOf(manifest)].every(isCount) &&
-    [id, digest, policy].every(text => typeof text === 'string') && /^(?:[0-9a-f]{2}){0,32}$/.test(digest)
+}
+
+function checkTotals ({ chunks, bytes, storedBytes, digest }: Partial<SnapshotTotals>): SnapshotTotals {
+  const isWhole = [chunks, bytes, storedBytes].every(isCount) && typeof digest === 'string' && /^(?:[0-9a-f]{2}){0,32}$/.test(digest)
   if (!isWhole) throw invalidBackup('its manifest has invalid fields')
-  const { lastIndex } = manifest
-  if (lastIndex !== undefined && (!isCount(lastIndex) || lastIndex <= index || (index === 0 && chunks > 0))) {
+  return { chunks, bytes, storedBytes, digest } as SnapshotTotals
+}
+
+function checkChunkCount (chunks: number): void {
+  if (chunks > MAX_CHUNKS) throw invalidBackup(`it has ${chunks} chunks, and at most ${MAX_CHUNKS} are possible`)
+}
+
+function parseManifest (bytes: Uint8Array): BackupManifest {
+  const manifest = parseJson(bytes, 'its manifest') as BackupManifest
+  const { id, estimatedBytes, index, term, time, policy = '', lastIndex } = manifest
+  const isStreamed = estimatedBytes !== undefined
+  const { chunks = 0 } = isStreamed ? {} : checkTotals(manifest)
+  const isWhole = [index, term, time, commandSetOf(manifest)].every(isCount) && [id, policy].every(text => typeof text === 'string') &&
+    (!isStreamed || (isCount(estimatedBytes) && manifest.storedBytes === undefined))
+  if (!isWhole) throw invalidBackup('its manifest has invalid fields')
+  if (lastIndex !== undefined && (isStreamed || !isCount(lastIndex) || lastIndex <= index || (index === 0 && chunks > 0))) {
     throw invalidBackup('its manifest has an invalid log')
   }
   const { machineVersions = [] } = manifest
   if (!Array.isArray(machineVersions) || !machineVersions.every(pair => Array.isArray(pair) && pair.length === 2 && pair.every(isCount))) {
     throw invalidBackup('its manifest has invalid versions of the state machine')
   }
-  if (chunks > MAX_CHUNKS) throw invalidBackup(`it has ${chunks} chunks, and at most ${MAX_CHUNKS} are possible`)
+  checkChunkCount(chunks)
   if (policy.length > MAX_POLICY_LENGTH) {
     throw invalidBackup(`its policy has ${policy.length} characters, and at most ${MAX_POLICY_LENGTH} are possible`)
   }
@@ -273,7 +364,7 @@ function keyOf ({ namespace, key }: BackupHeader, keys: KeyRing | undefined): Ui
 
 function open (key: Uint8Array, count: number, data: Uint8Array, line: Uint8Array, what: string): Uint8Array {
   try {
-    return openAt(key, count, data, line)
+    return openAt(key, count, data, line, true)
   } catch (error) {
     throw error instanceof SealError ? damaged(what) : error
   }
@@ -290,11 +381,6 @@ const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (val
 /** Returns the error for a backup whose checksums are right, but whose content no group can have had. */
 export function invalidBackup (problem: string, cause?: unknown): BackupError {
   return new BackupError(`The backup cannot be restored: ${problem}. Use a file that "raftmesh backup" has written`, { cause })
-}
-
-/** @throws BackupError if the chunk is not compressed data */
-export async function decompressChunk (chunk: Uint8Array): Promise<Uint8Array> {
-  return await decompress(chunk).catch((cause: unknown) => { throw invalidBackup(messageOf(cause), cause) })
 }
 
 const foreign = (): BackupError => new BackupError('This is not a backup of raftmesh: name a file that "raftmesh backup" has written')

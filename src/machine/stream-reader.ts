@@ -39,6 +39,22 @@ export class StreamReader {
     return taken
   }
 
+  /**
+   * Like {@link take}, but copies each byte once into new memory. So the source may fill the same buffer again for each piece. The caller
+   * must limit `length`.
+   */
+  async takeCopy (length: number): Promise<Uint8Array> {
+    const copy = new Uint8Array(length)
+    for (let filled = 0; filled < length;) {
+      if (await this.ended()) throw this.#endsEarly()
+      const part = this.#piece.subarray(0, length - filled)
+      copy.set(part, filled)
+      this.skip(part.length)
+      filled += part.length
+    }
+    return copy
+  }
+
   /** Returns whether all bytes were read. */
   async ended (): Promise<boolean> {
     while (this.#piece.length === 0) {

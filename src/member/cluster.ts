@@ -282,7 +282,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
       const limits = this.#member.isDirectoryLost ? { signal: options?.signal } : this.#requestOptions(options)
       return { ...await snapshots.take({ ...limits, timeoutMs: SNAPSHOT_MS }), poolSettings: poolSettings?.() }
     }
-    return traceStream(backupStream({ namespace, keys, takeSnapshot }), options)
+    return traceStream(backupStream({ namespace, keys, takeSnapshot, signal: options?.signal }), options)
   }
 
   isLeader (): boolean { return this.#member.state === 'leader' }

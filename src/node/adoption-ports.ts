@@ -6,11 +6,11 @@ import { setAsideBackup } from '../backup/member/set-aside-backup.js'
 import { equalBytes, hex } from '../base/bytes.js'
 import { longestLease } from '../base/name-rest.js'
 import { KvMachine } from '../kv/index.js'
-import { openDamagedStorage, openGroupStorage, RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../storage/index.js'
+import { bytesOfRows, openDamagedStorage, openGroupStorage, RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../storage/index.js'
 import { peerIdOf } from '../wire/index.js'
 import { isClosedForAdoption, setClosing } from '../recovery/restore/closing.js'
 import { countedMs, takenAtOf } from '../recovery/restore/counted-time.js'
-import { bytesToRestore, foundFromBackup } from '../recovery/restore/from-backup.js'
+import { foundFromBackup } from '../recovery/restore/from-backup.js'
 import { foundFromCopy, lastEntry } from '../recovery/restore/from-copy.js'
 import { IncomingBackup } from '../recovery/restore/incoming-backup.js'
 import { openSetAside } from '../recovery/restore/set-aside-group.js'
@@ -28,8 +28,8 @@ import type { DiskRoom, GroupStorage, GroupStorageOptions, OrderedStore } from '
 /** Longest time in which a node stores a piece of a backup, and in which it checks the whole, in ms. */
 const PIECE_MS = 30_000
 const CHECK_MS = 10 * 60_000
-/** A backup needs space three times: as it arrives, as a snapshot, and as rows. */
-const SPACE_FACTOR = 3
+/** A backup needs space twice: as it arrives, and as rows. */
+const SPACE_FACTOR = 2
 
 const reasonFor = (adopted: string): string => `the pool has adopted cluster ${adopted}`
 
@@ -67,9 +67,9 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     await backup.write(position, data)
     if (!last) return
     const { keys, encryptAtRest } = resolveJoinOptions(options)
-    await backup.check(keys)
+    const { totals } = await backup.check(keys)
     // Until now, a refusal leaves the name with its old group.
-    const needed = bytesToRestore(await backup.open(keys), encryptAtRest && keys !== undefined)
+    const needed = bytesOfRows(totals(), encryptAtRest && keys !== undefined)
     await this.#room.measure()
     if (this.#room.bytes() < needed + Math.min(needed, WORKING_BYTES)) throw noRoomForBackup()
   }

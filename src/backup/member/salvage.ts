@@ -95,7 +95,7 @@ export class Salvage {
   }
 }
 
-export function memoryReader (group: Pick<GroupHandle, 'clusterId'>, { manifest, chunks }: MemorySnapshot): SnapshotReader {
+function memoryReader (group: Pick<GroupHandle, 'clusterId'>, { manifest, chunks }: MemorySnapshot): SnapshotReader {
   return {
     clusterId: hex(group.clusterId),
     manifest: describeSnapshot(manifest),

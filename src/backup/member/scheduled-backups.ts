@@ -11,7 +11,6 @@ import { GroupRetention } from '../schedule/group-retention.js'
 import { allMembers } from '../../requests/protocol/group-view.js'
 import { requireField } from '../../requests/protocol/requests.js'
 import { quotaStatus } from '../../requests/protocol/quota-results.js'
-import { memoryReader } from './salvage.js'
 import type { MemberParts } from '../../requests/member/member-parts.js'
 import type { DatedRecord, StateVersion } from '../schedule/backup-record.js'
 import type { BackupMaker } from '../schedule/backup-schedule.js'
@@ -29,8 +28,6 @@ const RECORD = 'backup'
 const REPORT_MS = 5_000
 /** Longest time in which a member takes a snapshot, in ms. */
 const SNAPSHOT_MS = 30 * 60_000
-/** Maximum compressed size of a snapshot that is kept in memory because the disk has no room for it. */
-const MEMORY_BYTES = 256 * 1024 * 1024
 
 interface BackedUpGroup {
   readonly group: GroupHandle
@@ -81,17 +78,21 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
   const checkRoom = async (folder: string, bytes: number): Promise<void> => { await node.space?.checkRoomForBackup(folder, bytes) }
   const make = async ({ signal, onProgress }: TargetWork): ReturnType<BackupMaker['make']> => {
     const [at, before] = [node.clock.wall(), versionOf(open).settings]
-    const snapshot = await takeSnapshot(parts, open, signal)
+    const snapshot = await parts.snapshots.take({ timeoutMs: SNAPSHOT_MS, signal })
     const settings = versionOf(open).settings === before ? before : ''
+    // The stream closes the snapshot before the file is read back, but only if the store has begun to read it.
+    let isTaken = false
+    const takeSnapshot = async (): Promise<SnapshotReader> => {
+      isTaken = true
+      return { ...snapshot, poolSettings: parts.options.poolSettings?.() }
+    }
     try {
       onProgress()
-      const poolSettings = parts.options.poolSettings?.()
-      const reader = { ...snapshot, poolSettings, close: (): void => {} }
-      const stream = backupStream({ namespace, keys, takeSnapshot: async () => reader, requestedAt: at })
+      const stream = backupStream({ namespace, keys, takeSnapshot, requestedAt: at, signal })
       const stored = await store.add(stream, { keys, signal, onProgress, onActivity: onProgress, checkRoom })
       return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
     } finally {
-      snapshot.close?.()
+      if (!isTaken) await snapshot.close?.()
     }
   }
   const isWanted = (): boolean => pool?.isNamed(clusterId) !== false
@@ -173,18 +174,4 @@ async function isDisputedElsewhere ({ peers, log }: MemberParts, group: GroupHan
     }
   }))
   return answers.includes(true)
-}
-
-async function takeSnapshot (
-  { snapshots, node }: MemberParts, open: BackedUpGroup, signal: AbortSignal
-): Promise<SnapshotReader> {
-  const { group, machine } = open
-  try {
-    return await snapshots.take({ timeoutMs: SNAPSHOT_MS, signal })
-  } catch (error) {
-    // A program's own machine takes a snapshot as a sign that the state is stored.
-    if (!(error instanceof DiskFullError) || !(machine instanceof KvMachine)) throw error
-    const reader = memoryReader(group, await group.copyToMemory(node.newId(), MEMORY_BYTES))
-    return open.isDisputed ? { ...reader, manifest: { ...reader.manifest, disputed: true } } : reader
-  }
 }

@@ -34,7 +34,7 @@ export async function * setAsideBackup (
   const { manifest, chunks, log } = kv === undefined ? ownContents(group, options) : await kvContents(group, kv, options)
   const setAside = { incarnation, index: end.index, committed, committedRevision }
   const header = { namespace, clusterId, createdAt: new Date(at).toISOString(), revision: kv?.revision, setAside }
-  for await (const piece of encodeBackup(header, manifest, chunks, options.keys, log)) {
+  for await (const piece of encodeBackup(header, manifest, chunks, options.keys, { log })) {
     options.signal?.throwIfAborted()
     yield piece
   }

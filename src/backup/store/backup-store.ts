@@ -2,6 +2,7 @@ import { quote } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { MAX_CHUNKS, MAX_STORED_CHUNK } from '../../storage/group/chunks.js'
 import { openBackup } from '../backup-file.js'
 import { catalogOf, isUnusable, newestFirst, scheduledIn } from './catalog.js'
 import { chooseGroup } from './choice.js'
@@ -26,6 +27,8 @@ import type { Target, TargetFile, TargetOptions, WriteOptions } from './target.j
 
 /** Ends a pruning. Without the right to delete, each one would otherwise send requests for ever more backups. */
 const MAX_FAILED_DELETIONS = 8
+/** A target plans for a file of this many times its estimate, because an upload to S3 fails if its parts are too small. */
+const ESTIMATE_MARGIN = 8
 
 /** Progress of the work on one backup. */
 export interface BackupProgress {
@@ -84,7 +87,8 @@ export class BackupStore {
     try {
       signal?.throwIfAborted()
       const calledAt = new Date().toISOString()
-      const { name, manifest: { storedBytes, origin }, pieces } = await peek(source, keys)
+      const { name, manifest, pieces } = await peek(source, keys)
+      const { origin, estimatedBytes = 0, storedBytes = estimatedBytes } = manifest
       const { namespace, clusterId, createdAt } = name
       const path = newPathOf(name)
       // The stream of a handle takes its snapshot now, and dates it by this clock. Any other stream is a file of unknown age.
@@ -103,7 +107,8 @@ export class BackupStore {
         await verifyBackup(counted(file, sum => onProgress?.({ step: 'read', bytes: sum, total: bytes })), keys)
         if (isManual) await this.#writeMarker(manualMarkerOf(path), {}, { signal, onActivity })
       }
-      await this.#target.write(path, written, { signal, onActivity, check, checkRoom, expectedBytes: storedBytes })
+      const expectedBytes = manifest.storedBytes ?? Math.min(ESTIMATE_MARGIN * estimatedBytes, MAX_CHUNKS * MAX_STORED_CHUNK)
+      await this.#target.write(path, written, { signal, onActivity, check, checkRoom, expectedBytes })
       this.#forgetAdded()
       this.#added.set(path, performance.now())
       return { ...name, bytes, path }

@@ -1,7 +1,6 @@
-import { concat, hex } from '../../base/bytes.js'
+import { concat } from '../../base/bytes.js'
 import { BackupError } from '../../errors.js'
-import { ChunkTally, sha256 } from '../../storage/group/chunks.js'
-import { decompressChunk, invalidBackup, MAX_HEADER, openBackup, parseHeader } from '../backup-file.js'
+import { checkedChunks, MAX_HEADER, openBackup, parseHeader } from '../backup-file.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BackupHeader } from '../backup-file.js'
 import type { BackupName } from './layout.js'
@@ -13,19 +12,12 @@ import type { BackupName } from './layout.js'
  */
 export async function verifyBackup (source: AsyncIterable<Uint8Array>, keys: KeyRing | undefined): Promise<BackupHeader> {
   return await closing(source, async pieces => {
-    const { header, manifest, chunks, log } = await openBackup(pieces, keys)
-    const tally = new ChunkTally()
-    let bytes = 0
-    for await (const data of chunks) {
-      tally.add({ hash: sha256(data), data })
-      bytes += (await decompressChunk(data)).length
+    const backup = await openBackup(pieces, keys)
+    // Reading them checks them.
+    for (const part of [checkedChunks(backup), backup.log]) {
+      for (const items = part[Symbol.asyncIterator](); (await items.next()).done !== true;);
     }
-    if (bytes !== manifest.bytes || tally.storedBytes !== manifest.storedBytes || hex(tally.digest()) !== manifest.digest) {
-      throw invalidBackup('its chunks do not match its manifest')
-    }
-    // The decoder checks each page.
-    for (const pages = log[Symbol.asyncIterator](); (await pages.next()).done !== true;);
-    return header
+    return backup.header
   })
 }
 

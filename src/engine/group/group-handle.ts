@@ -2,6 +2,7 @@ import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { StoreCorruptError } from '../../errors.js'
 import type { MemberChange, MemberId, RaftStatus, UnappliedLog } from '../../raft/types.js'
 import type { GroupEvents, GroupStats } from '../loop/types.js'
+import type { BackupStream } from '../snapshots/backup-stream.js'
 import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
 export interface WaitOptions { readonly signal?: AbortSignal }
@@ -111,8 +112,11 @@ export interface GroupHandle {
   snapshot: (options?: WaitOptions) => Promise<void>
   /** Copies the applied state into memory, as the snapshot `id`. Only for a group that has failed because its directory is lost. */
   salvage: (id: string) => Promise<MemorySnapshot>
-  /** The same for a running group with the built-in KV, whose disk has no room. `maxBytes` limits the compressed size. */
-  copyToMemory: (id: string, maxBytes: number) => Promise<MemorySnapshot>
+  /**
+   * Opens a view of the applied state for a backup. The caller must close it. Undefined if the backup needs a stored snapshot: the state is
+   * not in the store, the group lacks the command set, or the node has too many streams.
+   */
+  streamBackup: () => Promise<BackupStream | undefined>
   /**
    * Removes the entries that all members have, whatever the snapshot policy says, and snapshots that are out of date. A leader keeps the
    * trailing entries for a member that is away. Resolves when the deletion is on disk.

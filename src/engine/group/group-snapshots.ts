@@ -2,6 +2,7 @@ import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { DiskFullError, messageOf, StoreCorruptError, UnavailableError } from '../../errors.js'
 import { isMember, isVoter } from '../../raft/configuration.js'
 import { isQuorum } from '../../raft/quorum.js'
+import { BackupStream, MAX_BACKUP_STREAMS } from '../snapshots/backup-stream.js'
 import { MemberStreams } from '../snapshots/member-streams.js'
 import { noRoomError, SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
@@ -14,6 +15,7 @@ import type { GroupInit, GroupLimits, Retention } from '../loop/options.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { WriteQueue, Writer } from '../loop/write-queue.js'
 import type { StreamHost } from '../snapshots/member-streams.js'
+import type { OutgoingStream } from '../snapshots/outgoing-stream.js'
 import type { Buildable, Purpose, SnapshotBuilder } from '../snapshots/snapshot-builder.js'
 import type { OutgoingSnapshot, SendingGroup } from '../snapshots/snapshot-send-queue.js'
 import type { ApplyQueue } from './apply-queue.js'
@@ -67,7 +69,7 @@ interface OpenSnapshot extends MachineSnapshot { readonly meta: SnapshotMeta }
  * Builds the snapshots of one group, compacts the log afterwards, and provides snapshots for members that are too
  * far behind to use the log.
  *
- * A state that is in the store needs a stored snapshot only for a backup, or below command set 14. Other members get a stream,
+ * A state that is in the store needs a stored snapshot only for older peers, or on request. Other members and backups get a stream,
  * and a checkpoint is enough to compact the log.
  */
 export class GroupSnapshots implements Buildable, SendingGroup {
@@ -89,6 +91,9 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #offered: { readonly id: string, readonly to: Set<MemberId> } | undefined
   /** Created for the first stream, because most groups never send one. */
   #streams: MemberStreams | undefined
+  /** The streams of backups, by their serial numbers. */
+  #backups: MemberStreams | undefined
+  #backupSerial = 0
   /** Number of members that wait for a build. */
   #waitingSends = 0
   /** The request to shrink the log that has not been carried out yet. */
@@ -260,31 +265,57 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     return snapshot
   }
 
-  get hasStreams (): boolean { return this.#streams?.isEmpty === false || this.installs.hasStream }
+  get hasStreams (): boolean { return this.#streams?.isEmpty === false || this.#backups?.isEmpty === false || this.installs.hasStream }
 
   /** Ends the outgoing streams, because the group has ended. Resolves when no stream uses the store any more. */
   async closeStreams (): Promise<void> {
-    await this.#streams?.close()
+    await Promise.all([this.#streams?.close(), this.#backups?.close()])
     await this.installs.streamSettled()
   }
 
   async #streamFor (member: MemberId): Promise<OutgoingSnapshot> {
-    const { core, counters, group } = this.#parts
     const broken = this.#streams?.get(member)
-    if (broken !== undefined && broken.manifest.meta.index >= core.firstIndex - 1) return broken
+    if (broken !== undefined && broken.manifest.meta.index >= this.#parts.core.firstIndex - 1) return broken
+    const view = await this.#openView()
+    return this.#openStream(this.#streams ??= new MemberStreams(this.#host, this.namespace), member, view, () => {
+      this.#checkNoDoubt()
+      return this.#canKeepLogAfter(view.meta.index)
+    })
+  }
+
+  /** See `GroupHandle.streamBackup`. */
+  async streamBackup (): Promise<BackupStream | undefined> {
+    if (this.#parts.init.machine.isInStore !== true) return undefined
     const view = await this.#openView()
     const { meta } = view
+    const { keepingStreams } = this.#host
+    if (commandSetOf(meta.configuration) < NEEDED_SETS.streamedBackups || keepingStreams.size >= MAX_BACKUP_STREAMS) {
+      await view.close()
+      return undefined
+    }
+    const backups = this.#backups ??= new MemberStreams(this.#host, this.namespace)
+    return new BackupStream(view, counted => {
+      const name = String(this.#backupSerial++)
+      const stream = this.#openStream(backups, name, { ...counted, meta }, () => this.#canKeepLogForBackup(meta.index))
+      // It counts before its first chunk, because many backups may begin at once.
+      if (!this.#parts.group.ended) keepingStreams.add(stream)
+      return stream
+    })
+  }
+
+  /** `canKeepLog` is called before and after each read of the view. */
+  #openStream (streams: MemberStreams, name: string, view: OpenSnapshot, canKeepLog: () => boolean): OutgoingStream {
+    const { counters, group } = this.#parts
     const { snapshotsInstalled } = counters
     const check = (): void => {
-      this.#checkNoDoubt()
+      const isLogKept = canKeepLog()
       // The view reads values from the log, so it needs that log, and keeps it from being compacted.
       if (this.installs.inProgress || counters.snapshotsInstalled !== snapshotsInstalled) {
         throw new UnavailableError(`${this.namespace} has got a snapshot of a later leader on this node`)
       }
-      if (!this.#canKeepLogAfter(meta.index)) throw this.#outrunError()
+      if (!isLogKept) throw this.#outrunError()
     }
-    this.#streams ??= new MemberStreams(this.#host, this.namespace)
-    const stream = this.#streams.open(member, { meta, view, check })
+    const stream = streams.open(name, { meta: view.meta, view, check })
     if (group.ended) stream.close()
     return stream
   }
@@ -344,6 +375,12 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     return this.storage.logBytesAfter(index) <= Math.max(this.#parts.limits.maxLogBytes, 2 * LARGE_STATE * this.#retention.maxLogBytes)
   }
 
+  /** A backup cannot begin again by itself. So its log may also take as much as the room that is left, unless a quota limits the log. */
+  #canKeepLogForBackup (index: number): boolean {
+    if (this.#canKeepLogAfter(index)) return true
+    return this.#parts.init.retention?.() === undefined && this.storage.logBytesAfter(index) <= this.#host.room.bytes()
+  }
+
   #outrunError (): Error { return new UnavailableError(`The log of ${this.namespace} grows too fast for the transfer of a snapshot`) }
 
   #updateNewest (): void {
@@ -389,16 +426,6 @@ export class GroupSnapshots implements Buildable, SendingGroup {
       return await MemorySnapshot.of(id, core.snapshotMeta(index), source)
     } finally {
       await close()
-    }
-  }
-
-  /** See `GroupHandle.copyToMemory`. */
-  async copyToMemory (id: string, maxBytes: number): Promise<MemorySnapshot> {
-    const view = await this.#openView()
-    try {
-      return await MemorySnapshot.of(id, view.meta, view.source, maxBytes)
-    } finally {
-      await view.close()
     }
   }
 
@@ -473,6 +500,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (group.ended || this.installs.inProgress) return
     // A stream that nobody reads would keep the log until its idle limit, however long the log grows.
     if (this.#streams !== undefined) await this.#streams.close(index => !this.#canKeepLogAfter(index), this.#outrunError())
+    if (this.#backups !== undefined) await this.#backups.close(index => !this.#canKeepLogForBackup(index), this.#outrunError())
     if (machine.durableIndex < meta.index) await machine.flush()
     if (group.ended || this.installs.inProgress) return
     const unneeded = Math.min(last, machine.durableIndex, this.#neededAfter())

@@ -21,6 +21,7 @@ import type { GroupHost } from './active-group.js'
 import type { ConfigurationOptions, GroupHandle, GroupUsage, ProposeOptions, ShrinkOptions, WaitOptions } from './group-handle.js'
 import type { Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
+import type { BackupStream } from '../snapshots/backup-stream.js'
 import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
 /** A new member gets the log, and does not wait, if snapshots of other namespaces have been in its way for this many ms. */
@@ -122,7 +123,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
 
   async salvage (id: string): Promise<MemorySnapshot> { return await this.wake().salvage(id) }
 
-  async copyToMemory (id: string, maxBytes: number): Promise<MemorySnapshot> { return await this.wake().copyToMemory(id, maxBytes) }
+  async streamBackup (): Promise<BackupStream | undefined> { return await this.#wakeOrThrow().streamBackup() }
 
   async shrinkLog (options: ShrinkOptions): Promise<void> { if (!this.#isOver) await this.wake().shrinkLog(options) }
 

@@ -14,7 +14,7 @@ export interface StreamHost {
   readonly keepingStreams: Set<OutgoingStream>
 }
 
-/** The streams that one group sends or may resume. A member has at most one. */
+/** The streams that one group sends or may resume. A member has at most one. So has a backup, under a name of its own. */
 export class MemberStreams {
   readonly #streams = new Map<MemberId, OutgoingStream>()
   #viewsClosed = Promise.resolve()

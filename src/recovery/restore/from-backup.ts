@@ -1,13 +1,12 @@
 import { fromString } from 'uint8arrays/from-string'
-import { BackupError, DiskFullError, isError, MalformedFrameError } from '../../errors.js'
+import { BackupError, isError, MalformedFrameError } from '../../errors.js'
 import { withBuiltIn } from '../../access/built-in-record.js'
 import { withMachineVersion } from '../../access/policy.js'
 import { isKvSnapshot } from '../../backup/backup.js'
-import { decompressChunk, invalidBackup } from '../../backup/backup-file.js'
+import { checkedChunks, invalidBackup } from '../../backup/backup-file.js'
 import { KvMachine } from '../../kv/index.js'
 import { NOW_KEY } from '../../kv/rules/clock.js'
 import { decodeKvSnapshot } from '../../kv/store/kv-snapshot.js'
-import { sha256 } from '../../storage/group/chunks.js'
 import { bytesOfRows, isSealed } from '../../storage/index.js'
 import { isClusterId, newOrigin } from '../lineage/origin.js'
 import { CodecError } from '../../base/codec.js'
@@ -16,16 +15,19 @@ import { putRestoreMark } from './restore-mark.js'
 import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './restored-group.js'
 import type { LastTime } from './counted-time.js'
 import type { Founding } from './restored-group.js'
-import type { OpenedBackup } from '../../backup/backup-file.js'
+import type { CheckedChunk, OpenedBackup } from '../../backup/backup-file.js'
+import type { KvItem } from '../../kv/store/kv-snapshot.js'
+import type { PreparedRestore } from '../../machine/types.js'
 import type { Configuration, Entry, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, RoomClaim, RoomGuard, SnapshotManifest, StoreOp } from '../../storage/index.js'
 
 /** Upper limit of what the log adds to the data of an entry. */
 const ENTRY_OVERHEAD = 32
 
-/** Returns the least room that the restore of a backup needs: for its snapshot, and for the rows of a key-value store. */
-export function bytesToRestore ({ header, manifest }: Pick<OpenedBackup, 'header' | 'manifest'>, sealed: boolean): number {
-  return manifest.storedBytes + (header.revision === undefined ? 0 : bytesOfRows(manifest, sealed))
+/** Returns the least room that a restore needs, as far as the manifest tells. Each write checks the room again. */
+function bytesToRestore ({ header, manifest }: OpenedBackup, sealed: boolean): number {
+  if (manifest.estimatedBytes !== undefined) return 0
+  return header.revision === undefined ? manifest.storedBytes : bytesOfRows(manifest, sealed)
 }
 
 /**
@@ -60,18 +62,20 @@ async function found (founding: Founding, storage: GroupStorage, backup: OpenedB
   if (lastIndex !== undefined) return await foundWithLog(founding, storage, backup, configuration, limits)
   const index = startAbove(backup.manifest.index, time, POSITIONS, now)
   const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
-  const manifest = await stage(storage, backup, meta, limits)
   const { namespace, vault, slot } = storage
   const machine = new KvMachine({ store, namespace, vault, slot, log: storage, scheduler: founding.scheduler })
   await machine.open()
   try {
     const ops: StoreOp[] = []
-    const promoted = storage.promoteStaged(ops, manifest)
+    const { isKv, chunks } = await peekKind(backup, limits)
+    // An interrupted restore of another backup may have left its chunks.
+    if (isKv) await storage.discardStaged()
+    const { prepared, lastTime } = isKv ? await prepareKv(machine, chunks, meta, limits) : {}
+    const staged = isKv ? undefined : await stage(storage, backup, chunks, meta, limits)
+    const promoted = staged === undefined ? storage.putCheckpoint(ops, meta) : storage.promoteStaged(ops, staged)
     const next = { index: index + 1, term, time: Math.max(time, now) }
-    const prepared = await prepareKv(machine, storage, manifest, limits)
     const revision = startAbove(Math.max(reached, backup.header.revision ?? backup.manifest.index), time, POSITIONS, now)
     const entries = prepared === undefined ? [] : [raiseEntry(next, revision, { sequences: true })]
-    const lastTime = prepared && await readLastTime(storage.openStaged(manifest))
     const count = countTime(founding, lastTime, takenAtOf(backup), { ...next, index: next.index + 1 })
     if (count !== undefined) entries.push(count.entry)
     storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
@@ -99,7 +103,7 @@ async function foundWithLog (
   // Without a snapshot, the first entry has the configuration. Each raise returns to its index, so that old commands keep their rules.
   const changes = new Set([1, ...machineVersions.map(([from]) => from)])
   const meta: SnapshotMeta = { index, term, time, configuration: configurationAt(index), configurationIndex: index }
-  const manifest = index === 0 ? undefined : await stage(storage, backup, meta, limits)
+  const manifest = index === 0 ? undefined : await stage(storage, backup, checkedChunks(backup), meta, limits)
   const pages: Entry[][] = []
   try {
     for await (const page of backup.log) {
@@ -123,26 +127,40 @@ async function foundWithLog (
   promoted?.()
 }
 
-/** Stores the snapshot of the backup, and verifies all of it. */
+/** Returns whether the snapshot of a backup is of the built-in KV, and all its chunks. */
+async function peekKind (backup: OpenedBackup, { signal }: Limits): Promise<{ isKv: boolean, chunks: AsyncGenerator<CheckedChunk> }> {
+  const source = checkedChunks(backup)
+  const first = await source.next()
+  const chunks = async function * (): AsyncGenerator<CheckedChunk> {
+    try {
+      for (let next = first; next.done !== true; next = await source.next()) {
+        signal?.throwIfAborted()
+        yield next.value
+      }
+    } finally {
+      await source.return(undefined)
+    }
+  }
+  return { isKv: first.done !== true && isKvSnapshot(first.value.raw), chunks: chunks() }
+}
+
+/** Stores the snapshot of a program's own state machine, which reads it at its start. */
 async function stage (
-  storage: GroupStorage, { manifest, chunks }: OpenedBackup, meta: SnapshotMeta, { signal, takeRoom }: Limits
+  storage: GroupStorage, { manifest }: OpenedBackup, chunks: AsyncIterable<CheckedChunk>, meta: SnapshotMeta, { signal, takeRoom }: Limits
 ): Promise<SnapshotManifest> {
+  if (manifest.estimatedBytes !== undefined) throw invalidBackup('it has format 3, but no snapshot of the key-value store')
   const { id, chunks: count, bytes, storedBytes, digest } = manifest
   const staged: SnapshotManifest = { id, chunks: count, bytes, storedBytes, digest: fromString(digest, 'base16'), meta }
   // An earlier attempt that was interrupted may have left other data under the same id.
   await storage.discardStaged()
   let seq = 0
-  let rawBytes = 0
   try {
     const staging = await storage.stage(staged)
-    for await (const data of chunks) {
+    for await (const { hash, data } of chunks) {
       signal?.throwIfAborted()
-      // Checked here, because the store would later report such a chunk as its own damage.
-      rawBytes += (await decompressChunk(data)).length
       await takeRoom?.(data.length)
-      await staging.write({ seq: seq++, hash: sha256(data), data })
+      await staging.write({ seq: seq++, hash, data })
     }
-    if (rawBytes !== bytes) throw invalidBackup(`its chunks have ${rawBytes} bytes, and its manifest says ${bytes}`)
     await staging.finish()
   } catch (error) {
     await storage.discardStaged()
@@ -153,35 +171,44 @@ async function stage (
   return staged
 }
 
-/** Writes the state of the staged snapshot. Returns undefined if it is of a program's own state machine. */
+/** Writes the state of a key-value store while its chunks arrive. After an error, the rows are deleted again. */
 async function prepareKv (
-  machine: KvMachine, storage: GroupStorage, manifest: SnapshotManifest, { takeRoom }: Limits
-): Promise<Awaited<ReturnType<KvMachine['prepareRestore']>> | undefined> {
+  machine: KvMachine, chunks: AsyncGenerator<CheckedChunk>, meta: SnapshotMeta, { takeRoom }: Limits
+): Promise<{ prepared?: PreparedRestore, lastTime?: LastTime | undefined }> {
+  let lastTime: LastTime | undefined
+  // The rows are the first part of a snapshot, in the order of their keys.
+  const state = searching(chunks, item => {
+    if (item.type !== 'row') return item.type !== 'head'
+    const order = Buffer.compare(item.row.key, NOW_KEY)
+    if (order === 0) lastTime = lastTimeIn(item.row)
+    return order >= 0
+  })
   try {
-    if (!await startsAsKv(storage.openStaged(manifest))) return undefined
-    return await machine.prepareRestore(storage.openStaged(manifest), manifest.meta, { takeRoom })
+    const prepared = await machine.prepareRestore(state, meta, { takeRoom })
+    return { prepared, lastTime }
   } catch (error) {
-    const isInvalid = error instanceof MalformedFrameError || error instanceof CodecError
-    if (!isInvalid && !(error instanceof DiskFullError)) throw error
     await machine.cleaned()
-    await storage.discardStaged()
-    throw isInvalid ? invalidBackup(error.message, error) : error
+    throw error instanceof MalformedFrameError || error instanceof CodecError ? invalidBackup(error.message, error) : error
   }
 }
 
-/** The rows are the first part of a snapshot, in the order of their keys. */
-async function readLastTime (state: AsyncIterable<Uint8Array>): Promise<LastTime | undefined> {
-  for await (const items of decodeKvSnapshot(state)) {
-    for (const item of items) {
-      if (item.type === 'head') continue
-      const order = item.type === 'row' ? Buffer.compare(item.row.key, NOW_KEY) : 1
-      if (order >= 0) return order === 0 && item.type === 'row' ? lastTimeIn(item.row) : undefined
+/** Passes the bytes of a snapshot on. Meanwhile, it shows the items to `isFound`, until that returns true. */
+async function * searching (source: AsyncGenerator<CheckedChunk>, isFound: (item: KvItem) => boolean): AsyncGenerator<Uint8Array> {
+  const seen: Uint8Array[] = []
+  const recorded = async function * (): AsyncGenerator<Uint8Array> {
+    for (let next = await source.next(); next.done !== true; next = await source.next()) {
+      seen.push(next.value.raw)
+      yield next.value.raw
     }
   }
-  return undefined
-}
-
-async function startsAsKv (state: AsyncIterable<Uint8Array>): Promise<boolean> {
-  for await (const piece of state) return isKvSnapshot(piece)
-  return false
+  try {
+    for await (const items of decodeKvSnapshot(recorded())) {
+      if (items.some(isFound)) break
+      yield * seen.splice(0)
+    }
+    yield * seen.splice(0)
+    for await (const { raw } of source) yield raw
+  } finally {
+    await source.return(undefined)
+  }
 }

@@ -1,5 +1,5 @@
 import { BackupError, MalformedFrameError } from '../../errors.js'
-import { decompressChunk, invalidBackup, openBackup } from '../../backup/backup-file.js'
+import { invalidBackup, openBackup, stateIn } from '../../backup/backup-file.js'
 import { concat, prefixRange } from '../../base/bytes.js'
 import { splitKvSnapshot } from '../../kv/store/kv-snapshot.js'
 import { u32 } from '../../base/codec.js'
@@ -23,34 +23,27 @@ export class IncomingBackup {
   async open (keys: KeyRing | undefined): Promise<OpenedBackup> { return await openBackup(this.#pieces(), keys) }
 
   /**
-   * Reads the whole file, and checks that a group with the built-in KV can be made of it.
+   * Reads the whole file, and checks that a group with the built-in KV can be made of it. Returns the backup, whose totals are known then.
    *
    * @throws BackupError, EncryptionKeyError
    */
-  async check (keys: KeyRing | undefined): Promise<void> {
-    const { header, manifest, chunks } = await this.open(keys)
+  async check (keys: KeyRing | undefined): Promise<OpenedBackup> {
+    const backup = await this.open(keys)
+    const { header, manifest } = backup
     if (header.revision === undefined) {
       throw new BackupError(`The backup of ${header.namespace} is of a program's own state machine, which a pool cannot host`)
     }
-    let bytes = 0
-    const state = async function * (): AsyncGenerator<Uint8Array> {
-      for await (const chunk of chunks) {
-        const raw = await decompressChunk(chunk)
-        bytes += raw.length
-        yield raw
-      }
-    }
     try {
       // The decoder checks each item.
-      for (const items = splitKvSnapshot(state()); (await items.next()).done !== true;);
+      for (const items = splitKvSnapshot(stateIn(backup)); (await items.next()).done !== true;);
     } catch (error) {
       throw error instanceof MalformedFrameError ? invalidBackup(error.message, error) : error
     }
-    if (bytes !== manifest.bytes) throw invalidBackup(`its chunks have ${bytes} bytes, and its manifest says ${manifest.bytes}`)
     if (manifest.policy !== undefined && decodePolicy(manifest.policy).admission !== undefined) {
       throw new BackupError(`The backup of ${header.namespace} has an allow-list of its own, which would shut out the nodes of a pool: ` +
         'restore it with "raftmesh restore", and copy its keys with "raftmesh export" and "raftmesh import"')
     }
+    return backup
   }
 
   async delete (): Promise<void> { await deleteRange(this.store, prefixRange(this.#prefix), { sync: true }) }

@@ -55,6 +55,7 @@ import type { SessionInit } from '../handle/session.js'
 import type { Action, ClientRequestOptions, Read } from './request-types.js'
 import type { ClientInit } from './client-init.js'
 import type { SnapshotReader } from '../../backup/backup.js'
+import type { SnapshotTotals } from '../../backup/backup-file.js'
 import type { Readiness } from '../../formation/index.js'
 import type { PeerInfo, Response, SnapshotPart } from '../../wire/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -70,6 +71,8 @@ const READY_MS = 10_000
 const FIRST_PROGRESS_MS = 1_000
 /** Longest time in which a member takes a snapshot for a backup, in ms. */
 const SNAPSHOT_MS = 5 * 60_000
+/** Longest wait for a member to close the stream of a backup, in ms, beyond the round trips. */
+const CLOSE_STREAM_MS = 1_000
 
 /** A handle on a namespace for a process that is not a member: see {@link ClientApi}. */
 export class Client extends AdminHandle implements ClientApi {
@@ -304,15 +307,15 @@ export class Client extends AdminHandle implements ClientApi {
     checkSignal(options, 'backup')
     const { namespace } = this
     const { keys } = this.#init.options
-    return traceStream(backupStream({ namespace, keys, takeSnapshot: async () => await this.#takeSnapshot(options) }), options)
+    const takeSnapshot = async (): Promise<SnapshotReader> => await this.#takeSnapshot(options)
+    return traceStream(backupStream({ namespace, keys, takeSnapshot, signal: options?.signal }), options)
   }
 
   /** Has one member take a snapshot, and reads it from that member. */
   async #takeSnapshot (options: AbortOptions | undefined): Promise<SnapshotReader> {
-    const read = async (chunk: number, more: ClientRequestOptions & { at?: PeerId }, id?: string): Promise<ReadPart> => {
-      return await this.#administer('a backup', { readSnapshot: { chunk, ...(id === undefined ? {} : { id }) } },
-        (response, peer) => ({ part: requireField(response.snapshotPart, 'a part of the snapshot', peer), peer }),
-        { signal: options?.signal, ...more })
+    const read = async (readSnapshot: Action['readSnapshot'], how: ClientRequestOptions & { at?: PeerId }): Promise<ReadPart> => {
+      return await this.#administer('a backup', { readSnapshot },
+        (response, peer) => ({ part: requireField(response.snapshotPart, 'a part of the snapshot', peer), peer }), how)
     }
     // The long wait is for a member that builds the snapshot. Failures are repeated only for as long as those of any request.
     const { clock, options: { requestMs } } = this.#init
@@ -320,10 +323,26 @@ export class Client extends AdminHandle implements ClientApi {
     let failedAt: number | undefined
     const onFailedAttempt = (error: Error): void => { if (clock.now() - (failedAt ??= clock.now()) >= requestMs) patience.abort(error) }
     using limit = new LinkedSignal([options?.signal, patience.signal])
-    const { part: { manifest: text }, peer } = await read(0, { signal: limit.signal, waitMs: SNAPSHOT_MS, onFailedAttempt })
+    const waiting = { signal: limit.signal, waitMs: SNAPSHOT_MS, onFailedAttempt }
+    const { part: { manifest: text }, peer } = await read({ chunk: 0, mayStream: true }, waiting)
     const facts = readable('a snapshot', () => decodeSnapshotFacts(text))
     const roundTripMs = this.#init.port.roundTripMs?.(peer) ?? 0
-    return { ...facts, roundTripMs, chunk: async position => (await read(position, { at: peer }, facts.manifest.id)).part.data }
+    const { id, estimatedBytes } = facts.manifest
+    const closed = new AbortController()
+    return {
+      ...facts,
+      roundTripMs,
+      chunk: async chunk => {
+        const { part } = await read({ id, chunk }, { at: peer, signal: closed.signal })
+        return part.manifest === '' ? part.data : readable('a snapshot', () => JSON.parse(part.manifest) as SnapshotTotals)
+      },
+      close: async () => {
+        closed.abort()
+        if (estimatedBytes === undefined) return
+        // If this is lost, the member closes the stream at its idle limit.
+        await Promise.allSettled([read({ id, chunk: 0, close: true }, { at: peer, timeoutMs: CLOSE_STREAM_MS + 2 * roundTripMs })])
+      }
+    }
   }
 
   /** `at`: the only member that is asked. */

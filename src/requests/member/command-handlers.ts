@@ -629,11 +629,19 @@ async function changePolicy ({ host, options }: Call, { expectedIndex, ...edit }
   return { index: { index, admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) } }
 }
 
-async function readSnapshot ({ host, options }: Call, { id, chunk }: Body<'readSnapshot'>): Promise<Answer> {
+async function readSnapshot ({ host, options }: Call, { id, chunk, mayStream, close }: Body<'readSnapshot'>): Promise<Answer> {
   const { snapshots } = host
-  if (id !== undefined) return { snapshotPart: { manifest: '', data: await snapshots.chunk(id, chunk) as Uint8Array<ArrayBuffer> } }
-  const manifest = encodeSnapshotFacts({ ...await snapshots.take(options), poolSettings: host.options.poolSettings?.() })
-  return { snapshotPart: { manifest, data: new Uint8Array(0) } }
+  const text = (manifest: string): Answer => ({ snapshotPart: { manifest, data: new Uint8Array(0) } })
+  if (id === undefined) {
+    const reader = await snapshots.take(options, { mayStream: mayStream === true })
+    return text(encodeSnapshotFacts({ ...reader, poolSettings: host.options.poolSettings?.() }))
+  }
+  if (close === true) {
+    snapshots.closeStream(id)
+    return text('')
+  }
+  const part = await snapshots.chunk(id, chunk)
+  return 'digest' in part ? text(JSON.stringify(part)) : { snapshotPart: { manifest: '', data: part as Uint8Array<ArrayBuffer> } }
 }
 
 async function readPolicy ({ host: { member, reads, callLeader }, options }: Call): Promise<Answer> {

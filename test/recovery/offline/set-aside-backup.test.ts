@@ -187,7 +187,7 @@ describe("a backup of a program's own state machine that was set aside", () => {
     const file = await backUp(on)
     const { header, manifest, chunks } = await openBackup(stream(...file), undefined)
     const log = async function * (): AsyncGenerator<ReturnType<typeof commands>> { yield [command(5, 1)] }
-    const withGap = await collect(encodeBackup(header, { ...manifest, lastIndex: 5 }, chunks, undefined, log()))
+    const withGap = await collect(encodeBackup(header, { ...manifest, lastIndex: 5 }, chunks, undefined, { log: log() }))
     for (const bad of [file.slice(0, -1), withGap, [...file, Uint8Array.of(0)]]) {
       await expect(verifyBackup(stream(...bad), undefined)).rejects.toThrow(BackupError)
       const target = new MemoryOrderedStore()

@@ -99,8 +99,8 @@ export async function openSource (source: BackupSource, keys: KeyRing | undefine
     for (let next = await input.next(); next.done !== true; next = await input.next()) yield next.value
   }
   const sealed = async function * (): AsyncGenerator<Uint8Array> {
-    const { header, manifest, chunks, log } = await openBackup(whole(), undefined)
-    yield * encodeBackup(header, manifest, chunks, keys, log)
+    const { header, manifest, chunks, ...end } = await openBackup(whole(), undefined)
+    yield * encodeBackup(header, manifest, chunks, keys, end)
   }
   try {
     for (let bytes = 0; bytes <= MAX_HEADER;) {

@@ -9724,6 +9724,8 @@ export namespace Recovery {
 export interface ReadSnapshot {
   id?: string
   chunk: number
+  mayStream?: boolean
+  close?: boolean
 }
 
 export namespace ReadSnapshot {
@@ -9734,6 +9736,14 @@ export namespace ReadSnapshot {
 
     if ((obj.chunk != null && obj.chunk !== 0)) {
       w.varint(16, obj.chunk >>> 0)
+    }
+
+    if (obj.mayStream != null) {
+      w.varint(24, obj.mayStream ? 1 : 0)
+    }
+
+    if (obj.close != null) {
+      w.varint(32, obj.close ? 1 : 0)
     }
   }
 
@@ -9750,6 +9760,14 @@ export namespace ReadSnapshot {
         }
         case 2: {
           obj.chunk = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 3: {
+          obj.mayStream = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 4: {
+          obj.close = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
       }
@@ -9770,6 +9788,8 @@ export namespace ReadSnapshot {
     let bytes = 16
     if (obj.id != null) bytes += 16 + 3 * obj.id.length
     if (obj.chunk != null) bytes += 10
+    if (obj.mayStream != null) bytes += 10
+    if (obj.close != null) bytes += 10
     return bytes
   }
 }
