@@ -20,7 +20,7 @@ export const layers = {
   'mesh/libp2p': { uses: [] },
   'storage': {
     uses: ['raft', 'crypto'],
-    rooms: ['.', 'directory', 'segments', 'types.ts', 'room.ts', 'vault.ts', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts']
+    rooms: ['.', 'directory', 'segments', 'types.ts', 'vault.ts', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts']
   },
   'wire': { rooms: ['.', 'stream', 'link/pb', 'link', 'command/pb', 'command', 'index.ts'] },
   'kv/commands': { uses: [] },

@@ -83,7 +83,7 @@ describe('the record of the built-in machine', () => {
     await recoverGroup({ dataDir: join(nodes.directory, 'a'), namespace: NS, confirm: async () => true })
     for (const name of ['a', 'restored']) {
       const node = await nodes.add(name, { bootstrap: [] })
-      await expect(node.join(NS, options(false))).rejects.toThrow('has the built-in key-value store')
+      await expect(node.join(NS, options(false))).rejects.toThrow('the built-in key-value store')
       expect(recordOf(await node.join(NS, options(true)))).toBe('built-in')
     }
   })

@@ -28,7 +28,7 @@ async function compactPast (leader: Member, absent: Member, write: () => Promise
   const progress = (): { match: number } | undefined => leader.cluster.stats().progress?.find(({ peer }) => peer === peerOf(absent))
   await expect.poll(async () => {
     await write()
-    await buffer(leader.cluster.backup())
+    await groupOf(leader).group.snapshot()
     return leader.cluster.stats().firstIndex > (progress()?.match ?? Infinity) + 5
   }, { ...PATIENCE, interval: 100 }).toBe(true)
 }

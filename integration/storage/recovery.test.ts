@@ -128,7 +128,7 @@ describe('a backup', () => {
     await expect(restore(changed, keys)).rejects.toThrow(/damaged/)
     await expect(restore(Buffer.from('{"some":"json"}\n'), keys)).rejects.toThrow(BackupError)
     await expect(restore(Buffer.from('PK\u0003\u0004'), keys)).rejects.toThrow(/not a backup/)
-    await expect(restore(Buffer.from(bytes.toString('latin1').replace('"version":1', '"version":9'), 'latin1'), keys)).rejects.toThrow(/format 9/)
+    await expect(restore(Buffer.from(bytes.toString('latin1').replace('"version":3', '"version":9'), 'latin1'), keys)).rejects.toThrow(/format 9/)
     // None of them left anything behind that a restore would trip over.
     await restore(bytes, keys)
     await expect(restore(bytes, keys)).rejects.toThrow(ConflictError)

@@ -6,7 +6,7 @@ import { setAsideBackup } from '../backup/member/set-aside-backup.js'
 import { equalBytes, hex } from '../base/bytes.js'
 import { longestLease } from '../base/name-rest.js'
 import { KvMachine } from '../kv/index.js'
-import { bytesOfRows, openDamagedStorage, openGroupStorage, RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../storage/index.js'
+import { openDamagedStorage, openGroupStorage, RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../storage/index.js'
 import { peerIdOf } from '../wire/index.js'
 import { isClosedForAdoption, setClosing } from '../recovery/restore/closing.js'
 import { countedMs, takenAtOf } from '../recovery/restore/counted-time.js'
@@ -69,7 +69,7 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     const { keys, encryptAtRest } = resolveJoinOptions(options)
     const { totals } = await backup.check(keys)
     // Until now, a refusal leaves the name with its old group.
-    const needed = bytesOfRows(totals(), encryptAtRest && keys !== undefined)
+    const needed = totals().storedBytes
     await this.#room.measure()
     if (this.#room.bytes() < needed + Math.min(needed, WORKING_BYTES)) throw noRoomForBackup()
   }

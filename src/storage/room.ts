@@ -1,6 +1,5 @@
 import type { Clock } from '../base/async/clock.js'
 import type { DiskFullError } from '../errors.js'
-import type { GroupStorage, SnapshotManifest } from './types.js'
 
 /** The disk space that a store may still fill. */
 export interface DiskRoom {
@@ -51,17 +50,10 @@ const UNMEASURED = { part: 1 / 16, bytes: 16 << 20 }
 /** After an attempt that did not fit, the next one waits this many times as long as that one took. */
 const PAUSE_FACTOR = 10
 
-/** Estimates the size of the rows of a snapshot. LevelDB compresses plain rows about as well as the chunks, and sealed rows not at all. */
-export function bytesOfRows ({ bytes, storedBytes }: Pick<SnapshotManifest, 'bytes' | 'storedBytes'>, isSealed: boolean): number {
-  return isSealed ? bytes : storedBytes
-}
-
-export const isSealed = ({ atRest }: Pick<GroupStorage, 'atRest'>): boolean => atRest.key !== undefined
-
 /**
  * Ends the attempts to store a received or restored state before they make the node short of space, and pauses between them.
  *
- * No size that is known in advance tells what a state takes, because that depends on sealing and on LevelDB's compression. So the guard
+ * No size that is known in advance tells what a state takes, because that depends on sealing and on compression. So the guard
  * measures how much room has gone. It counts at most what the attempt has written, because other namespaces take room too.
  */
 export class RoomGuard {

@@ -29,8 +29,10 @@ export async function * snapshotOf (...item: Part[]): AsyncGenerator<Uint8Array>
   yield new Writer().u8(0).u64(2).finish()
 }
 
-/** Yields a backup with right checksums, whatever its snapshot contains. `fields` replace those of the manifest. */
-export async function * backupOf (snapshot: AsyncIterable<Uint8Array>, fields: object = {}, cut = rechunk): AsyncGenerator<Uint8Array> {
+/** Yields a backup with right checksums, whatever its snapshot contains. `fields` replace those of the manifest, and of the totals. */
+export async function * backupOf (
+  snapshot: AsyncIterable<Uint8Array>, fields: object = {}, { cut = rechunk, version = 1 } = {}
+): AsyncGenerator<Uint8Array> {
   const chunks: CompressedChunk[] = []
   const tally = new ChunkTally()
   for await (const chunk of compressChunks(cut(snapshot))) {
@@ -42,5 +44,7 @@ export async function * backupOf (snapshot: AsyncIterable<Uint8Array>, fields: o
   const manifest = { id: '0123456789abcdef', ...sizes, digest: hex(tally.digest()), index: 9, term: 2, time: 5, ...fields }
   const data = async function * (): AsyncGenerator<Uint8Array> { for (const chunk of chunks) yield chunk.data }
   const header = { namespace: '/raft/a', clusterId: 'ab'.repeat(32), revision: 1, createdAt: '2030-01-01T00:00:00.000Z' }
-  yield * encodeBackup(header, manifest, data(), undefined)
+  const { chunks: count, bytes: rawBytes, storedBytes, digest, ...base } = manifest
+  const totals = () => ({ chunks: count, bytes: rawBytes, storedBytes, digest })
+  yield * encodeBackup(header, version === 1 ? manifest : { estimatedBytes: 1, ...base }, data(), undefined, { totals })
 }

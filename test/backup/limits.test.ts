@@ -66,27 +66,34 @@ describe('a snapshot', () => {
   })
 })
 
-describe('a backup with right checksums', () => {
+describe.each([1, 3])('a backup of format %d with right checksums', version => {
+  const crafted = (snapshot: AsyncIterable<Uint8Array>, fields?: object) => backupOf(snapshot, fields, { version })
   const small = (): AsyncIterable<Uint8Array> => snapshotOf(rowHeader(1), 1)
   const deep: unknown = JSON.parse(`${'['.repeat(1_000)}${']'.repeat(1_000)}`)
   const uncut = async function * (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> { yield concatAll(await collect(source)) }
 
   it.each<[string, () => AsyncIterable<Uint8Array>, string]>([
-    ['a row that is too large', () => backupOf(snapshotOf(rowHeader(HUGE), 1)), `at most ${MAX_ROW_BYTES}`],
-    ['a chunk that expands too far', () => backupOf(snapshotOf(rowHeader(1 << 20), 1 << 20), { bytes: 9 }, uncut), 'cannot be decompressed'],
-    ['a wrong size', () => backupOf(small(), { bytes: 9 }), 'its manifest says 9'],
-    ['a size that its chunks cannot have', () => backupOf(small(), { bytes: HUGE }), 'do not belong together'],
-    ['too many chunks', () => backupOf(small(), { chunks: 2 ** 40 }), 'chunks, and at most'],
-    ['a policy that is too long', () => backupOf(small(), { policy: ' '.repeat(100_000) }), 'its policy has 100000 characters'],
-    ['nested arrays for a number', () => backupOf(small(), { commandSet: deep }), 'invalid fields'],
-    ['no digest', () => backupOf(small(), { digest: null }), 'invalid fields']
+    ['a row that is too large', () => crafted(snapshotOf(rowHeader(HUGE), 1)), `at most ${MAX_ROW_BYTES}`],
+    ['a chunk that expands too far', () => backupOf(snapshotOf(rowHeader(1 << 20), 1 << 20), { bytes: 9 }, { cut: uncut, version }), 'cannot be decompressed'],
+    ['a wrong size', () => crafted(small(), { bytes: 9 }), 'its manifest says 9'],
+    ['a wrong digest', () => crafted(small(), { digest: 'ab'.repeat(32) }), 'do not match its manifest'],
+    ['too many chunks', () => crafted(small(), { chunks: 2 ** 40 }), version === 1 ? 'chunks, and at most' : 'do not match its manifest'],
+    ['a policy that is too long', () => crafted(small(), { policy: ' '.repeat(100_000) }), 'its policy has 100000 characters'],
+    ['nested arrays for a number', () => crafted(small(), { commandSet: deep }), 'invalid fields'],
+    ['no digest', () => crafted(small(), { digest: null }), 'invalid fields']
   ])('is refused if it has %s, and the directory can take another one', async (_, backup, message) => {
     const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-backup-limits-'))
     onTestFinished(async () => { await rm(dataDir, { recursive: true, force: true }) })
     const restoring = restoreGroup(backup(), { dataDir, namespace: '/raft/b' })
     await expect(restoring).rejects.toThrow(BackupError)
     await expect(restoring).rejects.toThrow(message)
-    expect((await restoreGroup(backupOf(small()), { dataDir, namespace: '/raft/b' })).header.revision).toBe(1)
+    expect((await restoreGroup(crafted(small()), { dataDir, namespace: '/raft/b' })).header.revision).toBe(1)
+  })
+
+  it('is restored whatever size it estimates', async () => {
+    const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-backup-limits-'))
+    onTestFinished(async () => { await rm(dataDir, { recursive: true, force: true }) })
+    await restoreGroup(crafted(small(), version === 3 ? { estimatedBytes: 2 ** 52 } : {}), { dataDir, namespace: '/raft/b' })
   })
 
   it.each(['"key":null', '"revision":"1"'])('is refused if its first line has %s', async field => {

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { raceSignal } from 'race-signal'
 import { describe, expect, it, vi } from 'vitest'
+import { NEEDED_SETS } from '../../../src/base/command-set.js'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { execute, parseCommand } from '../../../src/cli/args.js'
 import { serveHttp } from '../../../src/addons/gateway/index.js'
@@ -42,8 +43,10 @@ describe('the space of deleted data', () => {
     await cluster.set('small', 'stays')
     await inTens(2_000, async i => await cluster.set(`big/${i}`, value()))
     await inTens(2_000, async () => await queue.push(value()))
-    // A backup leaves a snapshot of all this.
+    // The backup of an older group leaves a snapshot of all this.
+    const older = vi.spyOn(NEEDED_SETS, 'streamedBackups', 'get').mockReturnValue(Infinity as never)
     for await (const piece of cluster.backup()) expect(piece.length).toBeGreaterThan(0)
+    older.mockRestore()
     await cluster.deleteRange({ prefix: 'big/' })
     await queue.purge()
     await nodes.all.pop()?.stop()
@@ -280,6 +283,17 @@ describe('three nodes', () => {
 
     const backup = command('backup', NAMESPACE, join(nodes.directory, 'backup'), '--data', join(nodes.directory, 'c'), '--timeout', '2s')
     await expect(backup).rejects.toThrow('the disk of this member is full')
+  }, 120_000)
+
+  it('give a backup from a disk that is full', async () => {
+    await using nodes = await LocalNodes.start([])
+    const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }
+    const [leader, , follower] = await start(nodes, async name => free[name])
+    await leader.set('key', 'value')
+    await follower.barrier()
+    Object.assign(free, { a: RESERVE / 10, b: RESERVE / 10, c: RESERVE / 10 })
+    await expect.poll(() => statesOf(nodes.all), wait).toEqual(['full', 'full', 'full'])
+    await command('backup', NAMESPACE, '--to', join(nodes.directory, 'backups'), '--data', join(nodes.directory, 'c'))
   }, 120_000)
 
   it('go on without one whose disk is full, and it catches up when it has room', async () => {

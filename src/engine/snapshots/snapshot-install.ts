@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { asError, DiskFullError, UnavailableError } from '../../errors.js'
 import { checkManifest } from '../../storage/group/chunks.js'
-import { bytesOfRows, isSealed, RoomGuard } from '../../storage/room.js'
+import { RoomGuard } from '../../storage/room.js'
 import { IncomingStream } from './incoming-stream.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
@@ -15,7 +15,7 @@ import type { GroupStorage, SnapshotStaging, StoreOp } from '../../storage/types
 import type { SnapshotOffer } from '../../wire/link/types.js'
 
 type StagingStorage = Pick<GroupStorage,
-  'atRest' | 'discardStaged' | 'namespace' | 'openStaged' | 'promoteStaged' | 'putCheckpoint' | 'stage' | 'stagedIndex'>
+  'discardStaged' | 'namespace' | 'openStaged' | 'promoteStaged' | 'putCheckpoint' | 'stage' | 'stagedIndex'>
 
 /** The parts of the engine that {@link SnapshotInstalls} uses. */
 interface InstallHost { readonly clock: Clock, readonly room: NodeRoom }
@@ -145,8 +145,8 @@ export class SnapshotInstalls {
     const storage = this.#storage
     // A transfer that resumes may have stored nearly all chunks.
     const chunkBytes = storage.stagedIndex === manifest.meta.index ? 0 : manifest.storedBytes
-    const rowBytes = bytesOfRows(manifest, this.#machine.isInStore === true && isSealed(storage))
-    const claim = this.#storedClaim = this.#claimRoom(chunkBytes + rowBytes)
+    // Rows shrink about as well as the chunks.
+    const claim = this.#storedClaim = this.#claimRoom(chunkBytes + manifest.storedBytes)
     const staging = await storage.stage(manifest)
     return {
       get next () { return staging.next },

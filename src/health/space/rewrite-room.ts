@@ -18,7 +18,7 @@ export interface RewriteRoomInit {
  * replaces, so these take space until it ends. Ending a stream is the last resort, because a slow member would never join otherwise.
  */
 export class RewriteRoom {
-  /** Bytes that were still held when no stream was left. Backups and scrubs hold them, so no further stream must end for them. */
+  /** Bytes that were still held when no stream was left. Scrubs and stored snapshots hold them, so no further stream must end for them. */
   #heldByOthers = 0
 
   constructor (private readonly init: RewriteRoomInit) {}

@@ -7,7 +7,6 @@ import { checkedChunks, invalidBackup } from '../../backup/backup-file.js'
 import { KvMachine } from '../../kv/index.js'
 import { NOW_KEY } from '../../kv/rules/clock.js'
 import { decodeKvSnapshot } from '../../kv/store/kv-snapshot.js'
-import { bytesOfRows, isSealed } from '../../storage/index.js'
 import { isClusterId, newOrigin } from '../lineage/origin.js'
 import { CodecError } from '../../base/codec.js'
 import { countedMs, countTime, lastTimeIn, takenAtOf } from './counted-time.js'
@@ -24,12 +23,6 @@ import type { GroupStorage, RoomClaim, RoomGuard, SnapshotManifest, StoreOp } fr
 /** Upper limit of what the log adds to the data of an entry. */
 const ENTRY_OVERHEAD = 32
 
-/** Returns the least room that a restore needs, as far as the manifest tells. Each write checks the room again. */
-function bytesToRestore ({ header, manifest }: OpenedBackup, sealed: boolean): number {
-  if (manifest.estimatedBytes !== undefined) return 0
-  return header.revision === undefined ? manifest.storedBytes : bytesOfRows(manifest, sealed)
-}
-
 /**
  * Fills an empty storage with a new group that has the state of a backup. This node is its only member.
  *
@@ -39,7 +32,8 @@ function bytesToRestore ({ header, manifest }: OpenedBackup, sealed: boolean): n
 export async function foundFromBackup (
   founding: Founding, storage: GroupStorage, backup: OpenedBackup, signal?: AbortSignal, guard?: RoomGuard
 ): Promise<number> {
-  const claim = guard?.begin(bytesToRestore(backup, isSealed(storage)))
+  // Rows shrink about as well as the chunks. A streamed backup does not tell their size, but each write checks the room again.
+  const claim = guard?.begin(backup.manifest.storedBytes ?? 0)
   try {
     await found(founding, storage, backup, { signal, takeRoom: claim?.take })
     return backup.header.revision === undefined ? 0 : countedMs(founding, takenAtOf(backup))

@@ -1,7 +1,7 @@
 import { BackupError, MalformedFrameError } from '../../errors.js'
 import { invalidBackup, openBackup, stateIn } from '../../backup/backup-file.js'
 import { concat, prefixRange } from '../../base/bytes.js'
-import { splitKvSnapshot } from '../../kv/store/kv-snapshot.js'
+import { decodeKvSnapshot } from '../../kv/store/kv-snapshot.js'
 import { u32 } from '../../base/codec.js'
 import { deleteRange, nodeKey } from '../../storage/index.js'
 import { decodePolicy } from '../../access/policy.js'
@@ -35,7 +35,7 @@ export class IncomingBackup {
     }
     try {
       // The decoder checks each item.
-      for (const items = splitKvSnapshot(stateIn(backup)); (await items.next()).done !== true;);
+      for (const items = decodeKvSnapshot(stateIn(backup)); (await items.next()).done !== true;);
     } catch (error) {
       throw error instanceof MalformedFrameError ? invalidBackup(error.message, error) : error
     }

@@ -12,7 +12,7 @@ import type { FrameBudget } from '../stream/reader.js'
 import type { Failure } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 12
+export const COMMAND_MINOR = 13
 /** The minor version of 0.8.0. An older raftmesh neither serves nor is served: see {@link suitsAnyRelease}. */
 export const LEAST_COMMAND_MINOR = 12
 

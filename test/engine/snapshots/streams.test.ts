@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { NEEDED_SETS } from '../../../src/base/command-set.js'
+import { MAX_BACKUP_STREAMS } from '../../../src/engine/snapshots/backup-stream.js'
 import { MAX_KEEPING, OutgoingStream, STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
 import { encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
 import { KvTables } from '../../../src/kv/store/kv-tables.js'
@@ -8,6 +9,7 @@ import { CHUNK_BYTES, MAX_CHUNK_WINDOW } from '../../../src/storage/group/chunks
 import { openGroupStorage, plainVault, UNLIMITED_ROOM } from '../../../src/storage/index.js'
 import { useZlibAtOnce } from '../../support/zlib-at-once.js'
 import { command, World } from '../support/world.js'
+import type { BackupStream } from '../../../src/engine/snapshots/backup-stream.js'
 import type { GroupInit } from '../../../src/engine/index.js'
 import type { SnapshotChunk } from '../../../src/storage/types.js'
 import type { Node } from '../support/world.js'
@@ -365,4 +367,57 @@ it('a stream frees a chunk only when no transfer can resume at it', async () => 
   await expect(stream.chunks(1).next()).rejects.toThrow('no longer in memory')
   // The stream is closed now, and a transfer may still hold its last chunks.
   expect(read.filter(({ data }) => data.length === 0).map(({ seq }) => seq)).toEqual([0, 1])
+})
+
+describe('the stream of a backup', () => {
+  async function opened (options: Parameters<typeof behind>[0] = {}) {
+    const group = await behind({ commandSet: NEEDED_SETS.streamedBackups, ...options })
+    const { world, leader: { handle } } = group
+    const open = async () => await world.settle(handle.streamBackup())
+    const stream = await open() as BackupStream
+    return { ...group, open, stream, chunk: async (position: number) => await world.settle(stream.chunk(position)) }
+  }
+
+  it('serves requests in any order and again, and outlasts those that are out of turn', async () => {
+    const { world, stream, chunk } = await opened({ values: 20 })
+    const [third, first] = await world.settle(Promise.all([stream.chunk(2), stream.chunk(0)]))
+    await expect(chunk(4 + MAX_CHUNK_WINDOW)).rejects.toThrow('out of turn')
+    await chunk(MAX_CHUNK_WINDOW - 1)
+    expect([await chunk(2), await chunk(0)]).toEqual([third, first])
+    expect(await chunk(50)).toMatchObject({ chunks: 41 })
+    await expect(chunk(0)).rejects.toThrow('out of turn')
+    expect(await chunk(40)).toBeInstanceOf(Uint8Array)
+    expect(await chunk(41)).toMatchObject({ chunks: 41 })
+  })
+
+  it('is not opened below its command set, or beyond the limit of the node', async () => {
+    const old = await opened({ commandSet: NEEDED_SETS.streamedBackups - 1 })
+    expect([old.stream, old.views]).toEqual([undefined, { opened: 1, closed: 1 }])
+    const { world, leader: { handle }, stream, open } = await opened()
+    const more = await world.settle(Promise.all(Array.from({ length: MAX_BACKUP_STREAMS }, async () => await handle.streamBackup())))
+    expect(more.filter(each => each === undefined)).toHaveLength(1)
+    stream.close()
+    expect(await open()).toBeDefined()
+  })
+
+  it.each(['is idle', 'needs space', 'closes'])('releases its view if the group %s', async cause => {
+    const { world, leader: { handle, node }, views, chunk } = await opened()
+    await chunk(0)
+    if (cause === 'is idle') await world.pass(STREAM_IDLE_MS + 1_000)
+    else await world.settle<unknown>(cause === 'closes' ? handle.close() : node.engine.endOldestStream(new Error('no room')))
+    expect(views).toEqual({ opened: 1, closed: 1 })
+    await expect(chunk(1)).rejects.toThrow()
+  })
+
+  it.each([['room', true], ['no room', false], ['a quota', false]])('with %s, outlasts a log that grows too fast for a member: %s', async (kind, lasts) => {
+    const retention = kind === 'a quota' ? () => ({ retain: 1 }) : undefined
+    const { world, leader: { handle }, chunk, write } = await opened({ init: { limits: { maxLogBytes: 1_000 }, retention } })
+    await chunk(0)
+    await write('later')
+    using room = vi.spyOn(UNLIMITED_ROOM, 'bytes')
+    if (kind === 'no room') room.mockReturnValue(1_000)
+    await world.settle(handle.shrinkLog({ upTo: handle.status().applied, urgent: true }))
+    if (lasts) expect(await chunk(20)).toMatchObject({ chunks: 13 })
+    else await expect(chunk(20)).rejects.toThrow('grows too fast')
+  })
 })

@@ -10,7 +10,7 @@ it('keeps a snapshot until the last of several backups has read it, and no longe
   const storage = await openGroupStorage(new MemoryOrderedStore(), '/raft/kv')
   await storage.create({ clusterId: new Uint8Array(32), incarnation: '0'.repeat(16) })
   await storage.saveSnapshot(metaAt(1), pieces('state', 9), { retain: 1 })
-  const group = { clusterId: new Uint8Array(32), snapshot: async () => {} }
+  const group = { clusterId: new Uint8Array(32), snapshot: async () => {}, streamBackup: async () => undefined }
   const reads = new SnapshotReads({
     isInDoubt: () => false, makeSalvage: () => { throw new Error('No directory is lost') },
     member: { namespace: '/raft/kv', group } as unknown as SnapshotReadsInit['member'],
@@ -20,10 +20,10 @@ it('keeps a snapshot until the last of several backups has read it, and no longe
   })
   const first = await reads.take({ timeoutMs: 1_000 })
   const second = await reads.take({ timeoutMs: 1_000 })
-  first.close?.()
+  await first.close?.()
   await storage.saveSnapshot(metaAt(2), pieces('newer', 9), { retain: 1 })
   expect(await second.chunk(0)).not.toHaveLength(0)
-  second.close?.()
+  await second.close?.()
   await storage.saveSnapshot(metaAt(3), pieces('newest', 9), { retain: 1 })
   expect(storage.snapshots().map(({ meta }) => meta.index)).toEqual([3])
 })
