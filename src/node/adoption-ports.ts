@@ -66,7 +66,7 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     const backup = new IncomingBackup(this.#store, id)
     await backup.write(position, data)
     if (!last) return
-    const { keys, encryptAtRest } = resolveJoinOptions(options)
+    const { keys } = resolveJoinOptions(options)
     const { totals } = await backup.check(keys)
     // Until now, a refusal leaves the name with its old group.
     const needed = totals().storedBytes
