@@ -134,7 +134,6 @@ export class Runs implements RowSource {
 
   /** Like {@link write}, for the first rows of a generation. `fill` adds them to the writer. */
   async fill (options: WriterOptions, fill: (writer: RunWriter) => Promise<Commit>): Promise<void> {
-    this.#isLoaded = true
     await this.sweep()
     await this.#add([], options, fill)
   }
@@ -210,6 +209,8 @@ export class Runs implements RowSource {
 
   async #add (absorbed: readonly Run[], options: WriterOptions, fill: (writer: RunWriter) => Promise<Commit>): Promise<void> {
     this.#closing.throwIfAborted()
+    // A new generation was never loaded. A later load would replace its segments by copies, and so delete them.
+    this.#isLoaded = true
     const { promise: ended, resolve } = Promise.withResolvers<void>()
     this.#writing = { absorbed, ended }
     try {
