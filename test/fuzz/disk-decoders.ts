@@ -4,7 +4,7 @@ import { decodeRecord, encodeRecord } from '../../src/formation/codec.js'
 import { decodeKvCommand, encodeKvCommand, KvCommandError } from '../../src/kv/definitions/kv-command.js'
 import { decodeKvResult, encodeKvResult } from '../../src/kv/definitions/kv-result.js'
 import { decodeChanges, encodeChanges } from '../../src/kv/history/kv-change.js'
-import { decodeMeta, decodeRow, encodeMeta, encodeRow } from '../../src/kv/rows/kv-rows.js'
+import { decodeMeta, encodeMeta } from '../../src/kv/rows/kv-rows.js'
 import { ConfigurationError } from '../../src/raft/configuration.js'
 import { decodeChunk, encodeChunk, sha256 } from '../../src/storage/group/chunks.js'
 import { CodecError, withChecksum } from '../../src/base/codec.js'
@@ -14,18 +14,27 @@ import {
 import { decodeEpochs, encodeEpochs } from '../../src/storage/at-rest/epochs.js'
 import { counterNonce } from '../../src/crypto/index.js'
 import { decodeSealed } from '../../src/storage/at-rest/sealed-record.js'
+import { decodeRunRecord, encodeRunRecord } from '../../src/storage/segments/run-record.js'
+import { Run } from '../../src/storage/segments/run.js'
+import { Segment } from '../../src/storage/segments/segment.js'
+import { decodeOldRow, encodeOldMeta, encodeOldRow } from '../kv/store/old-format.js'
 import { encodeSealed } from '../storage/sealed-records.js'
 import { configuration, count, digits, formationRecord, hash, memberIds } from './arbitraries.js'
 import { decoder } from './decoder.js'
 import { kvChanges, kvCommand, kvResult } from './kv-arbitraries.js'
 import { bytesUpTo } from './support.js'
 import type { Decoder } from './decoder.js'
+import type { KvMeta } from '../../src/kv/rows/kv-rows.js'
+import type { RunRecord } from '../../src/storage/segments/run-record.js'
+import type { SegmentFacts } from '../../src/storage/segments/segment.js'
 import type { EpochsRecord } from '../../src/storage/at-rest/epochs.js'
 import type { GroupIdentity, SnapshotManifest } from '../../src/storage/types.js'
 
 const NAMESPACE = '/raft/fuzz'
 const KEY = Uint8Array.of(1, 2, 3)
 const CHECKSUM_HEADER_BYTES = 5
+
+const u32 = fc.nat(0xffff_ffff)
 
 const manifest: fc.Arbitrary<SnapshotManifest> = fc.record({
   id: digits, chunks: fc.nat(0xffff_ffff), storedBytes: count, bytes: count, digest: hash,
@@ -49,6 +58,10 @@ function rechecksummed<T> (of: Decoder<T>, format: number, context = KEY): Decod
     decode: body => of.decode(withChecksum(format, context, body)),
     encode: value => within(of.encode(value))
   })
+}
+
+function encodeAnyMeta ({ contents, hasOldRows, ...meta }: KvMeta): Uint8Array {
+  return hasOldRows || contents === undefined ? encodeOldMeta({ ...meta, contents }) : encodeMeta(meta.generation, { ...meta, contents })
 }
 
 const records = {
@@ -78,17 +91,20 @@ const records = {
     valid: fc.record({
       key: fc.constant(KEY), value: bytesUpTo(200), createRevision: count, modRevision: count, version: count, lease: count,
       modTime: fc.option(count, { nil: undefined })
-    }).map(encodeRow),
-    decode: (bytes: Uint8Array) => decodeRow(NAMESPACE, KEY, bytes),
-    encode: encodeRow,
+    }).map(encodeOldRow),
+    decode: (bytes: Uint8Array) => decodeOldRow(KEY, bytes),
+    encode: encodeOldRow,
     refuses: [StoreCorruptError],
     canonical: true
   },
   meta: {
     name: 'kv-meta',
-    valid: fc.record({ generation: count, applied: count, revision: count, compacted: count }).map(encodeMeta),
+    valid: fc.record({
+      generation: count, applied: count, revision: count, compacted: count, hasOldRows: fc.boolean(),
+      contents: fc.option(fc.record({ count, sum: u32, lastChange: count }), { nil: undefined })
+    }).map(encodeAnyMeta),
     decode: (bytes: Uint8Array) => decodeMeta(NAMESPACE, bytes),
-    encode: encodeMeta,
+    encode: encodeAnyMeta,
     refuses: [StoreCorruptError],
     canonical: true
   }
@@ -107,6 +123,25 @@ const epochs: Decoder<EpochsRecord> = {
   sound: ({ epochs }) => epochs.length > 0 && epochs.every(({ number }, i) => number > (epochs[i - 1]?.number ?? 0))
 }
 
+/** Nothing is read from these segments, so they need no source. */
+const segmentOf = (facts: SegmentFacts): Segment => new Segment(facts, undefined as never)
+
+const segment = fc.record({
+  id: count, isFile: fc.boolean(), key: hash, bytes: u32, rowBytes: u32, footerAt: u32, pages: u32, rows: u32, deletions: u32,
+  first: bytesUpTo(20), last: bytesUpTo(20), epoch: u32
+}).map(({ epoch, ...facts }) => Object.assign(segmentOf(facts), { epoch }))
+
+const run = fc.tuple(fc.array(segment, { minLength: 1, maxLength: 2 }), bytesUpTo(20)).map(([segments, from]) => new Run(segments, from))
+
+const runs: Decoder<RunRecord> = {
+  name: 'runs',
+  valid: fc.record({ version: count, nextId: count, runs: fc.array(run, { maxLength: 2 }) }).map(value => encodeRunRecord(KEY, value)),
+  decode: bytes => decodeRunRecord(KEY, bytes, segmentOf),
+  encode: value => encodeRunRecord(KEY, value),
+  refuses: [CodecError],
+  sound: ({ runs }) => runs.every(({ segments }) => segments.every(({ facts }) => facts.key.length === 32))
+}
+
 /** Decoders of the records of storage and state machine, and of commands in the log. */
 export const diskDecoders = [
   ...Object.values(records).map(of => decoder(of as unknown as Decoder)),
@@ -115,7 +150,9 @@ export const diskDecoders = [
   rechecksummed(records.logStart, 8),
   rechecksummed(records.manifest, 9),
   rechecksummed(records.row as unknown as Decoder, 2),
-  rechecksummed(records.meta, 6, new TextEncoder().encode('kv-meta')),
+  rechecksummed({ ...records.meta, valid: records.meta.valid.filter(([format]) => format === 6) }, 6, new TextEncoder().encode('kv-meta')),
+  decoder(runs),
+  rechecksummed(runs, 21),
   decoder({ name: 'kv-changes', valid: kvChanges.map(encodeChanges), decode: decodeChanges, encode: encodeChanges, refuses: [CodecError], canonical: true }),
   decoder({
     name: 'named-value', valid: bytesUpTo(200).map(value => encodeNamed(KEY, value)), decode: bytes => decodeNamed(KEY, bytes),

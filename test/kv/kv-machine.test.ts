@@ -6,10 +6,12 @@ import { encodeKvCommand } from '../../src/kv/definitions/kv-command.js'
 import { KvMachine } from '../../src/kv/kv-machine.js'
 import { decodeKvResult } from '../../src/kv/definitions/kv-result.js'
 import { RowCache } from '../../src/kv/rows/row-cache.js'
-import { KvKeys } from '../../src/kv/rows/kv-rows.js'
+import { isRowKey, KvKeys } from '../../src/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { bytes, collect, gated, diskStore, random, settled, text } from '../storage/support.js'
 import { contents, entry, keysIn, kvDelete, kvPut, ManualTimers, metaAt, noop, pieces, randomLog, stateOf } from '../machine/support.js'
+import { flipBit, storedBytes, storedPages } from '../storage/segments/support.js'
+import { storedCells } from './store/support.js'
 import type { KvMachineOptions } from '../../src/kv/kv-options.js'
 import type { Entry } from '../../src/raft/types.js'
 import type { OrderedStore } from '../../src/storage/types.js'
@@ -24,9 +26,13 @@ async function open (store: OrderedStore, options: Partial<KvMachineOptions> = {
 }
 
 const fill = (from: number, to: number, value = 'v'): Entry[] => Array.from({ length: to - from + 1 }, (_, i) => entry(from + i, kvPut(`k${String(from + i).padStart(4, '0')}`, value)))
-/** Returns the keys of all rows in all generations. */
-const rowsIn = async (store: OrderedStore): Promise<Uint8Array[]> =>
-  (await collect(store.range({ ...keysOf.all, keysOnly: true }))).flat().map(([key]) => key).filter(key => key[keysOf.generation(1).length] === 0x6b)
+/** Returns the keys of all rows in all generations. Checks that no other segment is stored. */
+async function rowsIn (store: MemoryOrderedStore): Promise<Uint8Array[]> {
+  await settled()
+  const stored = await storedCells(store, NAMESPACE)
+  expect(await storedBytes(store)).toBe(stored.bytes)
+  return stored.cells.map(([key]) => key).filter(isRowKey)
+}
 const get = async (machine: KvMachine, key: string): Promise<string | undefined> => text(await machine.get(bytes(key)))
 const names = (keys: readonly Uint8Array[]): string[] => keys.map(key => text(key) ?? '')
 
@@ -280,10 +286,7 @@ describe('KvMachine', () => {
     const machine = await open(store)
     await machine.apply(fill(1, 3))
     await machine.flush()
-    const [key] = await rowsIn(store)
-    const row = await store.get(key) as Uint8Array
-    row[row.length - 1] ^= 1
-    await store.batch([{ type: 'put', key, value: row }], { sync: true })
+    await flipBit(store, (await storedPages(store))[0])
     await expect(machine.get(bytes('k0001'))).rejects.toThrow(StoreCorruptError)
     await expect(stateOf(machine)).rejects.toThrow(/a row cannot be read/)
     await store.batch([{ type: 'put', key: keysOf.meta, value: bytes('what') }], { sync: true })

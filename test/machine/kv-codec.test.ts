@@ -5,8 +5,10 @@ import { decodeKvCommand, encodeKvCommand, KvCommandError, Refused } from '../..
 import { decodeKvResult, encodeKvOk, encodeKvRefused, encodeKvResult } from '../../src/kv/definitions/kv-result.js'
 import { decodeMeta, decodeRow, encodeMeta, encodeRow } from '../../src/kv/rows/kv-rows.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from '../../src/kv/store/kv-snapshot.js'
+import { concatAll } from '../../src/base/bytes.js'
 import { CodecError } from '../../src/base/codec.js'
 import { kvCommand, kvResult } from '../fuzz/kv-arbitraries.js'
+import { decodeOldRow, encodeOldMeta, encodeOldRow } from '../kv/store/old-format.js'
 import { bytes, collect, random, stream } from '../storage/support.js'
 import { kvDelete, kvPut } from './support.js'
 import type { KvCommand } from '../../src/kv/definitions/kv-command.js'
@@ -120,29 +122,36 @@ describe('KV rows', () => {
     key: bytes(key), value, createRevision: revision, modRevision: revision + 1, version: 2, lease: 5, modTime: revision + 2
   })
 
-  it('are decoded as they were encoded, and refused after any changed bit or under another key', () => {
+  it('are decoded as they were encoded, with and without a time', () => {
+    const timed = row('key', bytes('value'), 0x1_0000_0007)
+    for (const kept of [timed, { ...timed, modTime: undefined }]) expect(decodeRow(kept.key, concatAll(encodeRow(kept)))).toEqual(kept)
+  })
+
+  it('of the old format are decoded, and refused after any changed bit or under another key', () => {
     const key = bytes('key')
     const kept = row('key', bytes('value'), 0x1_0000_0007)
-    const stored = encodeRow(kept)
-    expect(decodeRow('/raft/x', key, stored)).toEqual(kept)
+    const stored = encodeOldRow(kept)
+    expect(decodeOldRow(key, stored)).toEqual(kept)
     for (let bit = 0; bit < stored.length * 8; bit++) {
       const flipped = stored.slice()
       flipped[bit >> 3] ^= 1 << (bit & 7)
-      expect(() => decodeRow('/raft/x', key, flipped)).toThrow(StoreCorruptError)
+      expect(() => decodeOldRow(key, flipped)).toThrow(StoreCorruptError)
     }
-    expect(() => decodeRow('/raft/x', bytes('kez'), stored)).toThrow(StoreCorruptError)
-    for (let length = 0; length < stored.length; length++) expect(() => decodeRow('/raft/x', key, stored.slice(0, length))).toThrow(StoreCorruptError)
+    expect(() => decodeOldRow(bytes('kez'), stored)).toThrow(StoreCorruptError)
+    for (let length = 0; length < stored.length; length++) expect(() => decodeOldRow(key, stored.slice(0, length))).toThrow(StoreCorruptError)
   })
 
-  it('without a time can be read', () => {
+  it('of the old format without a time can be read', () => {
     const old = { key: bytes('k'), value: bytes('v'), createRevision: 1, modRevision: 2, version: 2, lease: 0 }
     const stored = '0249abbcf1000000000000000200000000000000010000000000000002000000000000000076'
-    expect(decodeRow('/raft/x', bytes('k'), new Uint8Array(Buffer.from(stored, 'hex')))).toEqual(old)
+    expect(decodeOldRow(bytes('k'), new Uint8Array(Buffer.from(stored, 'hex')))).toEqual(old)
   })
 
   it('have metadata with generation, applied index and revisions', () => {
     const meta = { generation: 7, applied: 2 ** 40, revision: 2 ** 41, compacted: 12 }
-    expect(decodeMeta('/raft/x', encodeMeta(meta))).toEqual(meta)
+    const tallied = { ...meta, contents: { count: 3, sum: 4, lastChange: 2 ** 39 } }
+    expect(decodeMeta('/raft/x', encodeMeta(7, tallied))).toEqual({ ...tallied, hasOldRows: false })
+    for (const old of [meta, tallied]) expect(decodeMeta('/raft/x', encodeOldMeta(old))).toEqual({ ...old, hasOldRows: true })
     expect(() => decodeMeta('/raft/x', bytes('nonsense'))).toThrow(StoreCorruptError)
   })
 })

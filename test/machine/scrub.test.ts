@@ -1,18 +1,23 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
 import { KvMachine } from '../../src/kv/kv-machine.js'
-import { decodeMeta, encodeMeta, KvKeys } from '../../src/kv/rows/kv-rows.js'
-import { concat, prefixRange } from '../../src/base/bytes.js'
-import { MemoryOrderedStore } from '../../src/storage/index.js'
-import { bytes, collect, NAMESPACE, text } from '../storage/support.js'
+import { isRowKey, KvKeys, segmentKey } from '../../src/kv/rows/kv-rows.js'
+import { equalBytes, prefixRange } from '../../src/base/bytes.js'
+import { MemoryOrderedStore, plainVault } from '../../src/storage/index.js'
+import { toOldFormat } from '../kv/store/old-format.js'
+import { storedCells, writeBehind } from '../kv/store/support.js'
+import { flipBit, storedPages, TINY } from '../storage/segments/support.js'
+import { bytes, collect, NAMESPACE } from '../storage/support.js'
 import { entry, kvDelete, kvPut, ManualTimers, metaAt } from './support.js'
 import type { KvMachineOptions } from '../../src/kv/kv-options.js'
-import type { Table } from '../../src/kv/rows/kv-rows.js'
-import type { KvCommand } from '../../src/kv/commands/kv-types.js'
-import type { StoreOp } from '../../src/storage/index.js'
+import type { KvCommand, RecordTable } from '../../src/kv/commands/kv-types.js'
+import type { NewRow, StoredRow } from '../../src/storage/index.js'
 
 const keys = new KvKeys(NAMESPACE)
-const rowKey = (key: string): Uint8Array => concat(keys.table(1, 'row'), bytes(key))
+const rowKey = (key: string): Uint8Array => segmentKey('row', bytes(key))
+const without = (key: string): NewRow => ({ key: rowKey(key), value: undefined })
+/** Each page has a few rows, and is an entry of the store. */
+const segmentSizes = { ...TINY, fileBytes: Infinity }
 const noAllowance = { bytes: 0, take: () => false }
 
 async function open (store: MemoryOrderedStore, options: Partial<KvMachineOptions> = {}): Promise<KvMachine> {
@@ -34,49 +39,54 @@ const WRITES: KvCommand[][] = [
   [{ type: 'batch', ops: [kvPut('c', '1'), kvPut('d', '1'), kvDelete('d')] }]
 ]
 
+function valueIn (cells: readonly StoredRow[], key: string): Uint8Array[] { return cells.filter(([at]) => equalBytes(at, rowKey(key))).map(([, value]) => value) }
+
 /** Returns a store after all writes, and the rows that it had after the first. */
-async function filled (): Promise<{ store: MemoryOrderedStore, old: (key: string) => StoreOp }> {
-  const store = new MemoryOrderedStore({ pageEntries: 2 })
+async function filled (): Promise<{ store: MemoryOrderedStore, old: (key: string) => NewRow }> {
+  const store = new MemoryOrderedStore({ pageEntries: 2, segmentSizes })
   const machine = await open(store)
-  const first = new Map<string, Uint8Array>()
+  let first: StoredRow[] | undefined
   for (const commands of WRITES) {
     await run(machine, ...commands)
     await machine.flush()
-    if (first.size === 0) for (const key of ['a', 'gone']) first.set(key, store.getNow(rowKey(key)) as Uint8Array)
+    first ??= (await storedCells(store)).cells
   }
   await machine.close()
-  return { store, old: key => ({ type: 'put', key: rowKey(key), value: first.get(key) as Uint8Array }) }
+  return { store, old: key => ({ key: rowKey(key), value: valueIn(first ?? [], key) }) }
 }
 
-const stored = async (store: MemoryOrderedStore, table: Table): Promise<Array<[Uint8Array, Uint8Array]>> =>
-  (await collect(store.range(prefixRange(keys.table(1, table))))).flat()
+const chunks = async (store: MemoryOrderedStore): Promise<StoredRow[]> => (await collect(store.range(prefixRange(keys.history(1))))).flat()
+const remove = async (store: MemoryOrderedStore, [key]: StoredRow): Promise<void> => { await store.batch([{ type: 'del', key }], { sync: true }) }
 
-type Damage = (made: Awaited<ReturnType<typeof filled>>) => Promise<StoreOp[]>
-const missing = (table: Table, at: number): Damage => async ({ store }) => [{ type: 'del', key: (await stored(store, table))[at][0] }]
-const changed = (table: Table): Damage => async ({ store }) => {
-  const [[key, value]] = await stored(store, table)
-  return [{ type: 'put', key, value: value.with(-1, value[value.length - 1] ^ 1) }]
+type Made = Awaited<ReturnType<typeof filled>>
+type Damage = (made: Made) => Promise<void>
+const inRows = (changes: (made: Made, cells: StoredRow[]) => NewRow[]): Damage => async made => {
+  await writeBehind(made.store, changes(made, (await storedCells(made.store)).cells))
 }
+const missing = (table: RecordTable): Damage =>
+  inRows((_, cells) => cells.filter(([key]) => key[0] === segmentKey(table, key)[0]).map(([key]) => ({ key, value: undefined })))
+const missingChunk = (at: number): Damage => async ({ store }) => { await remove(store, (await chunks(store))[at]) }
 
 const damages: Record<string, Damage> = {
-  'a missing row': missing('row', 1),
-  'a changed value': changed('row'),
-  'a changed key': async ({ store }) => [{ type: 'del', key: rowKey('b') }, { type: 'put', key: rowKey('f'), value: store.getNow(rowKey('b')) as Uint8Array }],
-  'an older version of a row': async ({ old }) => [old('a')],
-  'a deleted row that is back': async ({ old }) => [old('gone')],
-  'a deleted row in the place of a missing one': async ({ old }) => [old('gone'), { type: 'del', key: rowKey('b') }],
-  'a missing lease': missing('lease', 0),
-  'a missing key of a lease': missing('attached', 0),
-  'a changed chunk of history': changed('history'),
-  'a missing first chunk': missing('history', 0),
-  'a missing chunk in the middle': missing('history', 1),
-  'a missing last chunk': missing('history', 2)
+  'a missing row': inRows(() => [without('b')]),
+  'a changed page': async ({ store }) => { await flipBit(store, (await storedPages(store))[0]) },
+  'a missing page': async ({ store }) => { await remove(store, (await storedPages(store))[0]) },
+  'a changed key': inRows((_, cells) => [without('b'), { key: rowKey('f'), value: valueIn(cells, 'b') }]),
+  'an older version of a row': inRows(({ old }) => [old('a')]),
+  'a deleted row that is back': inRows(({ old }) => [old('gone')]),
+  'a deleted row in the place of a missing one': inRows(({ old }) => [old('gone'), without('b')]),
+  'a missing lease': missing('lease'),
+  'a missing key of a lease': missing('attached'),
+  'a changed chunk of history': async ({ store }) => { await flipBit(store, (await chunks(store))[0]) },
+  'a missing first chunk': missingChunk(0),
+  'a missing chunk in the middle': missingChunk(1),
+  'a missing last chunk': missingChunk(2)
 }
 
 describe.each(Object.entries(damages))('%s', (_name, damage) => {
   it('is found at the start, by a later scrub, and before a snapshot is complete', async () => {
     const made = await filled()
-    await made.store.batch(await damage(made), { sync: true })
+    await damage(made)
     await expect(open(made.store)).rejects.toThrow(StoreCorruptError)
     const reported: Error[] = []
     const large = await open(made.store, { openingScrub: noAllowance, onDamage: error => { reported.push(error) } })
@@ -93,24 +103,24 @@ describe.each(Object.entries(damages))('%s', (_name, damage) => {
 })
 
 describe('the scrub at the start', () => {
-  /** Opens a machine whose first rows are much larger than its other ones, after a change of one row. */
-  async function startDamaged (key: string, allowed: number): Promise<KvMachine> {
-    const store = new MemoryOrderedStore({ pageEntries: 10 })
+  /** Opens a machine whose first rows are much larger than its other ones, after a change of the page of one row. */
+  async function startDamaged (row: number, allowed: number): Promise<KvMachine> {
+    const store = new MemoryOrderedStore({ segmentSizes: { pageBytes: 1, segmentBytes: 1 << 20, fileBytes: Infinity } })
     const first = await open(store)
     await run(first, ...Array.from({ length: 200 }, (_, i) => kvPut(`k${100 + i}`, 'x'.repeat(i < 10 ? 1_000 : 10))))
     await first.close()
-    await store.batch([{ type: 'put', key: rowKey(key), value: store.getNow(rowKey('k200')) as Uint8Array }], { sync: true })
+    await flipBit(store, (await storedPages(store))[row])
     let left = allowed
     return await open(store, { openingScrub: { bytes: allowed, take: bytes => (left -= bytes) >= 0 } })
   }
 
   it('checks all of a state that fits its allowance, however large the first rows are', async () => {
-    await expect(startDamaged('k299', 100_000)).rejects.toThrow(StoreCorruptError)
+    await expect(startDamaged(198, 100_000)).rejects.toThrow(StoreCorruptError)
   })
 
   it('checks a larger state as far as its allowance goes', async () => {
-    await expect(startDamaged('k115', 15_000)).rejects.toThrow(StoreCorruptError)
-    expect((await startDamaged('k299', 15_000)).isScrubbed).toBe(false)
+    await expect(startDamaged(15, 15_000)).rejects.toThrow(StoreCorruptError)
+    expect((await startDamaged(198, 15_000)).isScrubbed).toBe(false)
   })
 })
 
@@ -118,32 +128,29 @@ describe('a scrub', () => {
   it('finds a missing row after it was written again', async () => {
     const { store } = await filled()
     const machine = await open(store)
-    await store.batch([{ type: 'del', key: rowKey('b') }], { sync: true })
+    await writeBehind(store, [without('b')])
     await run(machine, kvPut('b', '2'))
     await expect(machine.scrub()).rejects.toThrow('it has 6 rows, and should have 7')
   })
 
-  it('needs one more scan for all rows of a page that change meanwhile', async () => {
+  it('reads the state of its start, although rows change meanwhile', async () => {
     const { store } = await filled()
     const machine = await open(store)
     const names = Array.from({ length: 100 }, (_, i) => `z${100 + i}`)
     await run(machine, ...names.map(name => kvPut(name, '1')))
     await machine.flush()
     const digest = await machine.scrub()
-    using scans = vi.spyOn(store, 'range')
     expect(await machine.scrub(async () => {
       await run(machine, ...names.map((name, i) => i % 2 === 0 ? kvDelete(name) : kvPut(name, '2')))
       await machine.flush()
     })).toBe(digest)
-    // A page of this store has two rows.
-    expect(scans).toHaveBeenCalledTimes(names.length / 2)
   })
 
-  it('finds a row that only a scan sees', async () => {
+  it('finds a damaged footer, although a copy of it is in memory', async () => {
     const { store } = await filled()
-    const get = store.get.bind(store)
-    store.get = async key => text(key) === text(rowKey('b')) ? undefined : await get(key)
-    await expect((await open(store)).scrub()).rejects.toThrow('not by its key')
+    const machine = await open(store)
+    await flipBit(store, (await storedPages(store)).at(-1) as StoredRow)
+    await expect(machine.scrub()).rejects.toThrow('does not match its tag')
   })
 
   it('keeps the rows if the record of the valid generation is lost, until they are replaced', async () => {
@@ -151,17 +158,17 @@ describe('a scrub', () => {
     await store.batch([{ type: 'del', key: keys.meta }], { sync: true })
     const machine = await open(store)
     await machine.cleaned()
-    expect(await stored(store, 'row')).toHaveLength(4)
+    const rows = async (): Promise<unknown[]> => (await storedCells(store)).cells.filter(([key]) => isRowKey(key))
+    expect(await rows()).toHaveLength(4)
     await run(machine, kvPut('a', '1'))
     await machine.flush()
     await machine.cleaned()
-    expect(await stored(store, 'row')).toEqual([])
+    expect(await rows()).toHaveLength(1)
   })
 
-  it('gives data of an older format a tally, although commands run meanwhile', async () => {
+  it('gives data of an older format a tally, which later commands keep', async () => {
     const { store } = await filled()
-    const meta = { ...decodeMeta(NAMESPACE, store.getNow(keys.meta) as Uint8Array), contents: undefined }
-    await store.batch([{ type: 'put', key: keys.meta, value: encodeMeta(meta) }], { sync: true })
+    await toOldFormat({ store, namespace: NAMESPACE, slot: 0, vault: plainVault }, { isTallied: false })
     const machine = await open(store, { openingScrub: noAllowance })
     await run(machine, kvDelete('a'))
     let step = 0
@@ -172,7 +179,7 @@ describe('a scrub', () => {
     await run(machine, kvDelete('c'))
     await machine.close()
     await (await open(store)).close()
-    await store.batch([{ type: 'del', key: rowKey('held') }], { sync: true })
+    await writeBehind(store, [without('held')])
     await expect(open(store)).rejects.toThrow(StoreCorruptError)
   })
 })

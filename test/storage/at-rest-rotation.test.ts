@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { EncryptionKeyError } from '../../src/errors.js'
 import { byteString } from '../../src/base/bytes.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
@@ -6,6 +6,7 @@ import { KeyLayout } from '../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { entry, keysIn, kvDelete, kvPut } from '../machine/support.js'
 import { dumpRows, held, idOf, ids, Lines, NEW, OLD, open, OTHER, populate, rewritten, ring } from './at-rest-support.js'
+import { tinyStore } from './segments/support.js'
 import { bytes, collect, command, gated, metaAt, NAMESPACE, random, settled, store, stream, text, write } from './support.js'
 import type { ByteRange } from '../../src/base/bytes.js'
 import type { Opened } from './at-rest-support.js'
@@ -15,9 +16,9 @@ import type { HardState } from '../../src/raft/types.js'
 
 const keys = new KeyLayout(NAMESPACE)
 
-/** Which epoch each record is of; 0 for one that is not sealed. */
+/** Which epoch each record is of; 0 for one that is not sealed. Pages have the keys of their segments. */
 const epochs = (rows: ReadonlyArray<[Uint8Array, Uint8Array]>): number[] =>
-  rows.filter(([key]) => byteString(key) !== byteString(keys.epochs)).map(([, value]) => value[0] === 0x82 ? value[4] : 0)
+  rows.filter(([key]) => byteString(key) !== byteString(keys.epochs) && !keys.isPage(key)).map(([, value]) => value[0] === 0x82 ? value[4] : 0)
 
 const sameEpoch = async (on: MemoryOrderedStore): Promise<void> => { expect(new Set(epochs(await dumpRows(on))).size).toBe(1) }
 
@@ -65,22 +66,21 @@ describe('a new key', () => {
     for (const ids of needed) expect(ids).toEqual([idOf(OLD), idOf(NEW)])
   })
 
-  it('waits for a large write that the old key has sealed, and seals that again too', async () => {
-    const on = new MemoryOrderedStore()
+  it('seals a large write that has begun with the old key, and ends after the change', async () => {
+    const on = tinyStore()
     const both = ring(OLD, NEW)
     const [sealed, mayLand] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
-    const pause = async (): Promise<void> => {
+    using _ = vi.spyOn(on.files, 'write').mockImplementation(async (path, bytes) => {
       sealed.resolve()
       await mayLand.promise
-    }
-    on.largeBatch = async (ops, { sync }) => { await MemoryOrderedStore.prototype.largeBatch.call(on, ops, { sync, pause }) }
+      on.files.land({ path, bytes: bytes.slice() })
+    })
     const opened = await open(on, both)
     await opened.kv.apply(Array.from({ length: 600 }, (_, i) => entry(i + 1, kvPut(`k${i}`, 'v'))))
     const flushed = opened.kv.flush()
     await sealed.promise
     both.use(idOf(NEW))
-    for (let turn = 0; turn < 100; turn++) await new Promise(resolve => setImmediate(resolve))
-    expect(opened.group.atRest).toMatchObject({ key: idOf(NEW), needs: [idOf(OLD), idOf(NEW)] })
+    await rewritten(opened)
     mayLand.resolve()
     await flushed
     await rewritten(opened)

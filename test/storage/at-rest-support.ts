@@ -74,7 +74,9 @@ async function stageOne (group: GroupStorage, secret: string): Promise<void> {
 }
 
 export async function copyOf (on: OrderedStore): Promise<MemoryOrderedStore> {
-  return MemoryOrderedStore.replay([{ sync: true, ops: (await dumpRows(on)).map(([key, value]) => ({ type: 'put', key, value })) }])
+  const copy = MemoryOrderedStore.replay([{ sync: true, ops: (await dumpRows(on)).map(([key, value]) => ({ type: 'put', key, value })) }])
+  if (on instanceof MemoryOrderedStore) copy.files.takeOver(on.files, true)
+  return copy
 }
 
 /** Returns all data of a group and its state machine after a restart, for comparison. */

@@ -29,29 +29,6 @@ export function orderedStoreSuite (name: string, create: () => Promise<OrderedSt
       expect(text(await store.get(bytes('k4')))).toBe('193')
     })
 
-    it('takes a large batch in parts, and writes it as a whole after the last one', async () => {
-      const store = await create()
-      const seen: Array<string | undefined> = []
-      const pause = async (): Promise<void> => {
-        seen.push(text(await store.get(bytes('k0'))))
-        await store.batch([put('last', 'small')], { sync: false })
-      }
-      const ops = function * (): Generator<StoreOp> {
-        for (let i = 0; i < 1_000; i++) yield put(`k${i}`, String(i))
-        yield del('k5')
-        yield put('last', 'large')
-      }
-      await store.largeBatch(ops(), { sync: true, pause })
-      expect(seen).toEqual([undefined, undefined, undefined])
-      expect(text(await store.get(bytes('last')))).toBe('large')
-      expect(await keys(store)).toHaveLength(1_000)
-      const invalid = [...Array.from({ length: 300 }, (_, i) => put(`m${i}`, '')), put('', '')]
-      await expect(store.largeBatch(invalid, { sync: true, pause })).rejects.toThrow(TypeError)
-      expect(await keys(store)).toHaveLength(1_000)
-      await store.close()
-      await expect(store.largeBatch([put('a', '1')], { sync: true, pause })).rejects.toThrow(ClosedError)
-    })
-
     it('resolves batches in the order of the calls', async () => {
       const store = await create()
       const order: number[] = []

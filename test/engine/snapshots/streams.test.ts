@@ -4,9 +4,8 @@ import { NEEDED_SETS } from '../../../src/base/command-set.js'
 import { MAX_BACKUP_STREAMS } from '../../../src/engine/snapshots/backup-stream.js'
 import { MAX_KEEPING, OutgoingStream, STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
 import { encodeKvCommand, KvMachine } from '../../../src/kv/index.js'
-import { KvTables } from '../../../src/kv/store/kv-tables.js'
 import { CHUNK_BYTES, MAX_CHUNK_WINDOW } from '../../../src/storage/group/chunks.js'
-import { openGroupStorage, plainVault, UNLIMITED_ROOM } from '../../../src/storage/index.js'
+import { CopyOnWriteStore, openGroupStorage, plainVault, UNLIMITED_ROOM } from '../../../src/storage/index.js'
 import { useZlibAtOnce } from '../../support/zlib-at-once.js'
 import { command, World } from '../support/world.js'
 import type { BackupStream } from '../../../src/engine/snapshots/backup-stream.js'
@@ -71,7 +70,8 @@ async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots 
     },
     async generations () {
       await machine('c').cleaned()
-      return await new KvTables({ store: world.node('c').store, namespace: NS, slot: 0, log: undefined, vault: plainVault }, 1).storedGenerations()
+      const store = new CopyOnWriteStore(world.node('c').store)
+      return await (await store.segments.open({ store, namespace: NS, slot: 0, vault: plainVault })).generations()
     },
     stored: async (peer: string) => (await openGroupStorage(world.crash(peer), NS)).snapshots()
   }

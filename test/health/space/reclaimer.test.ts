@@ -14,12 +14,14 @@ import type { ReclaimerInit } from '../../../src/health/space/reclaimer.js'
 
 const MB = 1e6
 const signal = new AbortController().signal
+const eraseOldRows = async (): Promise<void> => {}
 const usage = (): unknown => ({ bytes: 1 << 20, appliedIndex: 1, durableIndex: 1 })
 
 function withoutFiles (groups: unknown[], clock = systemClock): Reclaimer {
   const journalUsage = { fileBytes: 0, liveBytes: 0, writtenBytes: 0 }
-  const store = { journalUsage, releaseFiles: async () => {}, heldFiles: async () => undefined, findGarbage: async () => [] }
-  return new Reclaimer({ clock, groups: () => groups, store, directoryBytes: async () => 0 } as unknown as ReclaimerInit)
+  const segments = { foldAll: async () => {} }
+  const store = { journalUsage, segments, releaseFiles: async () => {}, heldFiles: async () => undefined, findGarbage: async () => [] }
+  return new Reclaimer({ clock, groups: () => groups, store, eraseOldRows, directoryBytes: async () => 0 } as unknown as ReclaimerInit)
 }
 
 it('compacts the logs of many namespaces without a warning', async () => {
@@ -64,7 +66,7 @@ describe('an open view of one namespace', () => {
     const endOldestStream = vi.fn(async () => false)
     if (isStream) endOldestStream.mockImplementationOnce(async () => await view.close().then(() => true))
     const reclaimer = new Reclaimer({
-      clock: systemClock, random: random(1), log, groups: () => [], store, gauge, endOldestStream,
+      clock: systemClock, random: random(1), log, groups: () => [], store, gauge, endOldestStream, eraseOldRows,
       directoryBytes: async () => await directoryBytes(path)
     })
     const rows = async (): Promise<number> => {

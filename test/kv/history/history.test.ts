@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { prefixRange } from '../../../src/base/bytes.js'
 import { CompactedError } from '../../../src/errors.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
@@ -112,7 +113,7 @@ describe.each([
       await machine.flush()
     }
     const chunks = async (): Promise<number> =>
-      (await collect(store.range({ gte: new KvKeys(NAMESPACE).table(1, 'history'), lt: new KvKeys(NAMESPACE).table(1, 'row'), keysOnly: true }))).flat().length
+      (await collect(store.range({ ...prefixRange(new KvKeys(NAMESPACE).history(1)), keysOnly: true }))).flat().length
     const before = await chunks()
     await machine.apply([entry(201, { type: 'compact', revision: 150 })])
     await expect(machine.changes({ span: ALL, from: 150, maxBytes: 100 })).rejects.toThrow(CompactedError)

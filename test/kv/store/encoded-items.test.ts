@@ -4,7 +4,7 @@ import { CodecError } from '../../../src/base/codec.js'
 import { MalformedFrameError } from '../../../src/errors.js'
 import { completeChunks } from '../../../src/kv/history/history-chunk-builder.js'
 import { COUNT_BYTES, decodeChanges, encodeChanges, splitChanges } from '../../../src/kv/history/kv-change.js'
-import { encodeRow, joinRow } from '../../../src/kv/rows/kv-rows.js'
+import { encodeRow, ROW_HEADS } from '../../../src/kv/rows/kv-rows.js'
 import { encodeKvSnapshot, KvSnapshotWriter, splitKvSnapshot } from '../../../src/kv/store/kv-snapshot.js'
 import { bytes, collect, stream } from '../../storage/support.js'
 import type { KvChange, KvEvent, KvRow } from '../../../src/kv/commands/kv-types.js'
@@ -70,14 +70,15 @@ describe('a snapshot', () => {
   it('has the same bytes if its rows and changes are copied as they are stored', async () => {
     const writer = new KvSnapshotWriter()
     writer.add(head)
-    for (const each of rows) writer.addRow(each.key, encodeRow(each))
+    for (const each of rows) writer.addRow(each.key, concatAll(encodeRow(each)))
     for (const change of complete) writer.addChange(change)
     expect(concatAll(writer.end())).toEqual(await whole())
   })
 
   it('is split into rows and changes as they are stored', async () => {
     const items = (await collect(splitKvSnapshot(stream(await whole())))).flat()
-    expect(items.flatMap(item => item.type === 'row' ? [joinRow(item.key, item.numbers, item.value)] : [])).toEqual(rows.map(encodeRow))
+    expect(items.flatMap(item => item.type === 'row' ? [concatAll([ROW_HEADS[item.numbers.length], item.numbers, item.value])] : []))
+      .toEqual(rows.map(each => concatAll(encodeRow(each))))
     expect(items.flatMap(item => item.type === 'change' ? [item.encoded] : [])).toEqual(complete)
   })
 

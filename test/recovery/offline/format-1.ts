@@ -84,7 +84,7 @@ export async function recordsOf (dataDir: string): Promise<string[]> {
 /** Returns the state of a kept namespace, without what is random or depends on the time. */
 export async function stateOf (dataDir: string, namespace: string): Promise<{ clusterId: string, content: unknown[], replaced: unknown }> {
   await using node = await openNodeStore(dataDir)
-  const { storage, initial, isKv } = await openStoredGroup(node, namespace, new KeyRing(expected.key))
+  const { storage, initial, isKv } = await openStoredGroup(node.store, namespace, new KeyRing(expected.key))
   const content: unknown[] = []
   if (isKv) {
     const machine = new KvMachine({ store: node.store, namespace, vault: storage.vault })

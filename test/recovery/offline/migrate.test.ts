@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { hex, prefixRange, utf8Bytes } from '../../../src/base/bytes.js'
+import { concat, hex, prefixRange, utf8Bytes } from '../../../src/base/bytes.js'
 import {
   ConflictError, EncryptionKeyError, InvalidArgumentError, NotFoundError, StoreCorruptError, StoreIdentityError, StoreInUseError
 } from '../../../src/errors.js'
@@ -13,7 +13,7 @@ import { convertCommand } from '../../../src/recovery/offline/format-1/commands.
 import { inspectNode } from '../../../src/recovery/offline/inspect.js'
 import { migrateNode, migrationReport } from '../../../src/recovery/offline/migrate.js'
 import { checkMajority } from '../../../src/recovery/offline/migration/majority.js'
-import { KeyLayout, nodeKey, openGroupStorage, openNodeStore } from '../../../src/storage/index.js'
+import { GENERATION_PARTS, KeyLayout, nodeKey, openGroupStorage, openNodeStore } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
 import { APP, expected, inDatabase, LIST, recordsOf, SECRET, stateOf, useFixtures } from './format-1.js'
 import type { MigrateOptions, MigrationProgress, MigrationReport } from '../../../src/recovery/offline/migrate.js'
@@ -142,7 +142,7 @@ describe('keeping a namespace', () => {
   it('stops at a damaged row, and the node can still follow', async () => {
     const dataDir = await fixtures.copy('single')
     await inDatabase(dataDir, async store => {
-      for await (const page of store.range(prefixRange(new KvKeys(APP).table(1, 'row')))) {
+      for await (const page of store.range(prefixRange(concat(new KvKeys(APP).generation(1), GENERATION_PARTS.oldRows)))) {
         const [[key, value]] = page
         await store.batch([{ type: 'put', key, value: value.map((byte, i) => i === 20 ? byte ^ 1 : byte) }], { sync: true })
       }

@@ -29,7 +29,7 @@ describe('a store that copies on write', () => {
 
   it('keeps later writes out of a snapshot', async () => {
     const view = new CopyOnWriteStore(MemoryOrderedStore.replay([{ sync: true, ops: [put('b', '1')] }]))
-    await view.largeBatch([put('c', '2')])
+    await view.batch([put('c', '2')])
     const snapshot = view.snapshot([ALL])
     await view.rewrite([bytes('b'), bytes('c'), bytes('d')], () => bytes('new'))
     expect(await rowsIn(snapshot.range(ALL))).toEqual([['b', '1'], ['c', '2']])

@@ -81,29 +81,14 @@ describe('LevelOrderedStore', () => {
     const level = await openLevel(await temporaryDirectory())
     const store = new LevelOrderedStore(level)
     const created = vi.spyOn(level, 'batch')
-    const options = { sync: false, pause: async () => {} }
-    const givenUp = function * (): Generator<ReturnType<typeof put>> {
-      for (let i = 0; i < 300; i++) yield put(`lost${i}`, 'v')
-      throw new Error('given up')
-    }
+    const options = { sync: false }
     await store.batch([put('a', 'old')], options)
-    await store.largeBatch([put('a', 'new'), put('b', 'old')], options)
+    await store.batch([put('a', 'new'), put('b', 'old')], options)
     await store.batch([put('b', 'new')], options)
-    await expect(store.largeBatch(givenUp(), options)).rejects.toThrow('given up')
-    await store.largeBatch([put('c', 'new')], options)
+    await expect(store.batch([put('lost', 'v'), put('', 'v')], options)).rejects.toThrow(TypeError)
+    await store.batch([put('c', 'new')], options)
     expect(await dump(store)).toEqual([['a', 'new'], ['b', 'new'], ['c', 'new']])
-    expect(created).toHaveBeenCalledTimes(2)
-  })
-
-  it('pauses after each MiB of a large batch, and frees the values', async () => {
-    const store = new LevelOrderedStore(await openLevel(await temporaryDirectory()))
-    closeAfterTest(async () => { await store.close() })
-    const values = [1, 2, 3].map(byte => new Uint8Array(600_000).fill(byte))
-    const pause = vi.fn(async () => {})
-    await store.largeBatch(values.map((value, i) => ({ type: 'put', key: bytes(`k${i}`), value })), { sync: true, pause })
-    expect(pause).toHaveBeenCalledTimes(1)
-    expect(values.map(value => value.length)).toEqual([0, 0, 0])
-    expect(store.getNow(bytes('k1'))?.[599_999]).toBe(2)
+    expect(created).toHaveBeenCalledTimes(1)
   })
 
   it('writes nothing after a failed write, and reports the failure once', async () => {

@@ -8,23 +8,15 @@ import { MAX_RUNS } from '../../../src/storage/segments/fold-plan.js'
 import { sizeOfRow, writeRow } from '../../../src/storage/segments/page.js'
 import { SegmentBuilder } from '../../../src/storage/segments/segment-builder.js'
 import { bytes, diskStore, dump, filesOf, filesWith, random, temporaryDirectory } from '../support.js'
-import { changed, contents, NEVER, noise, openRuns, randomChanges, readAll, sorted, TINY, write } from './support.js'
-import type { MemoryStoreOptions, RowView } from '../../../src/storage/index.js'
+import { changed, contents, NEVER, noise, openRuns, randomChanges, readAll, sorted, storedBytes, TINY, tinyStore, write } from './support.js'
+import type { RowView } from '../../../src/storage/index.js'
 import type { Changes } from './support.js'
 
-const tinyStore = (options: MemoryStoreOptions = {}): MemoryOrderedStore => new MemoryOrderedStore({ segmentSizes: TINY, ...options })
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1)
 const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`
 const rowsOf = (count: number, value: (i: number) => string | undefined, key = keyOf): Changes =>
   new Map(Array.from({ length: count }, (_, i) => [key(i), value(i)]))
 const randomText = (length: number): string => randomBytes(length).toString('latin1')
-
-/** Returns the size of all pages and files. */
-async function storedBytes (store: MemoryOrderedStore): Promise<number> {
-  const entries = (await Array.fromAsync(store.range({ gte: bytes('g'), lt: bytes('h') }))).flat()
-  const pages = entries.filter(([key]) => !byteString(key).endsWith('\0\0\0\x01z')).map(([, value]) => value)
-  return [...pages, ...store.files.contents.values()].reduce((sum, { length }) => sum + length, 0)
-}
 
 describe('runs, against a Map', () => {
   it.each(seeds(12))('return what was written to every lookup, range and view (seed %d)', async seed => {

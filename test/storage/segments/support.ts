@@ -1,9 +1,11 @@
 import { byteString } from '../../../src/base/bytes.js'
+import { StorePoisonedError } from '../../../src/errors.js'
 import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
-import { plainVault } from '../../../src/storage/index.js'
+import { MemoryOrderedStore, plainVault } from '../../../src/storage/index.js'
+import { GROUPS } from '../../../src/storage/keys.js'
 import { ALL_KEYS } from '../../../src/storage/segments/cursor.js'
-import { bytes, NAMESPACE } from '../support.js'
-import type { OrderedStore, ReadOptions, RowView, Runs, SlotRows, Vault } from '../../../src/storage/index.js'
+import { bytes, collect, NAMESPACE } from '../support.js'
+import type { MemoryStoreOptions, OrderedStore, ReadOptions, RowView, Runs, SlotRows, Vault } from '../../../src/storage/index.js'
 import type { SegmentSizes } from '../../../src/storage/segments/segment-builder.js'
 
 /** With these, a few kilobytes have pages, small and large segments, and folds of many steps. */
@@ -65,4 +67,54 @@ export function randomChanges (next: () => number): Changes {
     // Some keys are the beginnings of others.
     return [`k${String(number).padStart(3, '0').replace(/0+$/, '')}`, next() < deletes ? undefined : value()]
   }))
+}
+
+export const tinyStore = (options: MemoryStoreOptions = {}): MemoryOrderedStore => new MemoryOrderedStore({ segmentSizes: TINY, ...options })
+
+/** Returns the pages and footers of all small segments, which are entries of the store. */
+export async function storedPages (store: OrderedStore): Promise<Array<[Uint8Array, Uint8Array]>> {
+  return (await collect(store.range(GROUPS))).flat().filter(([key]) => /\0data\/r.{4}y/s.test(byteString(key)))
+}
+
+/** Returns the size of all pages and files. */
+export async function storedBytes (store: MemoryOrderedStore): Promise<number> {
+  const pages = (await storedPages(store)).map(([, value]) => value)
+  return [...pages, ...store.files.contents.values()].reduce((sum, { length }) => sum + length, 0)
+}
+
+/** Returns a store with the same data, which shares nothing with the original. */
+export async function cloneStore (store: MemoryOrderedStore, options: MemoryStoreOptions = {}): Promise<MemoryOrderedStore> {
+  const entries = (await collect(store.range({ gte: bytes('a'), lt: bytes('z') }))).flat()
+  const files = [...store.files.contents].map(([path, bytes]) => ({ ops: [], sync: false, files: { path, bytes } }))
+  const ops = entries.map(([key, value]) => ({ type: 'put', key, value } as const))
+  return MemoryOrderedStore.replay([...files, { ops, sync: true }], { segmentSizes: TINY, ...options })
+}
+
+/** What a crash keeps of the unsynced batches and of the files: nothing, all, and only one of the two. */
+const CRASHES = [[0, false], [Infinity, true], [0, true], [Infinity, false]] as const
+
+/**
+ * Runs `work` on a copy of `start` for each of its writes, and lets that write fail. Returns the store after a crash of each run, with the
+ * result of `work`. The kinds of crashes take turns.
+ */
+export async function * afterEachWrite<T> (
+  start: MemoryOrderedStore, work: (store: MemoryOrderedStore) => Promise<T>
+): AsyncGenerator<{ after: MemoryOrderedStore, result: T, step: number }> {
+  for (let step = 0; ; step++) {
+    let isBroken = true
+    const store = await cloneStore(start, { beforeWrite: (_, number) => { if (isBroken && number === step) throw new Error('EIO') } })
+    const result = await work(store)
+    isBroken = false
+    const [keep, keepsFiles] = CRASHES[step % CRASHES.length]
+    yield { after: store.crash(keep, keepsFiles), result, step }
+    if (store.failure === undefined) return
+  }
+}
+
+/** Ignores the error of a store whose write has failed. */
+export function unlessPoisoned (error: unknown): void { if (!(error instanceof StorePoisonedError)) throw error }
+
+/** Changes one bit of an entry of the store. */
+export async function flipBit (store: OrderedStore, [key, value]: [Uint8Array, Uint8Array]): Promise<void> {
+  await store.batch([{ type: 'put', key, value: value.with(-1, value[value.length - 1] ^ 1) }], { sync: true })
 }
