@@ -1,5 +1,5 @@
 import { readdir, stat, statfs } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { SEGMENTS_FOLDER } from './store-directory.js'
 import type { StatsFs } from 'node:fs'
 
@@ -36,13 +36,17 @@ function blockSizeOf ({ type, bsize, frsize = 0 }: BlockCounts, platform: NodeJS
 
 /** Returns the size of the files in a directory whose names `matches` accepts. Of its subdirectories, only the segments count. */
 export async function directoryBytes (path: string, matches: (name: string) => boolean = () => true): Promise<number> {
+  return await bytesBelow(path, matches, false)
+}
+
+async function bytesBelow (path: string, matches: (name: string) => boolean, isSegments: boolean): Promise<number> {
   let bytes = 0
   for (const entry of await readdir(path, { withFileTypes: true })) {
     if (!matches(entry.name)) continue
     try {
-      const isSegments = entry.name === SEGMENTS_FOLDER || basename(path) === SEGMENTS_FOLDER
+      const counts = isSegments || entry.name === SEGMENTS_FOLDER
       if (entry.isFile()) bytes += (await stat(join(path, entry.name))).size
-      else if (entry.isDirectory() && isSegments) bytes += await directoryBytes(join(path, entry.name))
+      else if (entry.isDirectory() && counts) bytes += await bytesBelow(join(path, entry.name), () => true, true)
     } catch (error) {
       // The store deletes files at any time.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
