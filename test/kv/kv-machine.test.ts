@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { keyAfter } from '../../src/base/bytes.js'
 import { ClosedError, MalformedFrameError, ProtocolVersionError, StoreCorruptError, StorePoisonedError } from '../../src/errors.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
@@ -8,6 +8,7 @@ import { decodeKvResult } from '../../src/kv/definitions/kv-result.js'
 import { RowCache } from '../../src/kv/rows/row-cache.js'
 import { isRowKey, KvKeys } from '../../src/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
+import { Runs } from '../../src/storage/segments/runs.js'
 import { bytes, collect, gated, diskStore, random, settled, text } from '../storage/support.js'
 import { contents, entry, keysIn, kvDelete, kvPut, ManualTimers, metaAt, noop, pieces, randomLog, stateOf } from '../machine/support.js'
 import { flipBit, storedBytes, storedPages } from '../storage/segments/support.js'
@@ -90,18 +91,12 @@ describe('KvMachine', () => {
   })
 
   it('reads a key from the store once, and again after it was written', async () => {
-    const store = new MemoryOrderedStore()
-    const machine = await open(store)
-    let reads = 0
-    const getNow = store.getNow.bind(store)
-    store.getNow = key => {
-      reads++
-      return getNow(key)
-    }
+    const machine = await open(new MemoryOrderedStore())
+    using reads = vi.spyOn(Runs.prototype, 'get')
     const read = (key: string): Array<string | number | undefined> => {
-      reads = 0
+      reads.mockClear()
       const values = [1, 2].map(() => text(machine.rowNow(bytes(key))?.value))
-      return [...values, reads]
+      return [...values, reads.mock.calls.length]
     }
     await machine.apply([entry(1, kvPut('a', '1')), entry(2, kvPut('large', 'x'.repeat(5_000)))])
     await machine.flush()
@@ -197,7 +192,7 @@ describe('KvMachine', () => {
     const store = new MemoryOrderedStore({ record: true })
     const machine = await open(store, { flushRows: 10, flushBytes: 5000, flushDelay: 33, clock: timers })
     const landed = async (): Promise<number> => {
-      await store.batch([], { sync: false })
+      await settled()
       return machine.durableIndex
     }
     await machine.apply(fill(1, 9))
@@ -211,15 +206,16 @@ describe('KvMachine', () => {
     await machine.apply([noop(12)])
     timers.fire()
     expect(await landed()).toBe(12)
-    // Each flush is one synced batch with rows, history, applied index, and from the noop on the fingerprint. Without the sync, a power cut could lose it and keep a later one.
-    const flushes = store.history.filter(({ ops }) => ops.length > 0)
-    expect(flushes.map(({ ops, sync }) => [ops.length, sync])).toEqual([[12, true], [3, true], [2, true]])
+    // Each flush is one synced batch with the list of runs, the pages of a new segment, history, applied index, and from the noop on the
+    // fingerprint. Without the sync, a power cut could lose it and keep a later one.
+    const flushes = store.history.filter(({ ops }) => ops.some(({ type }) => type === 'put'))
+    expect(flushes.map(({ ops, sync }) => [ops.length, sync])).toEqual([[5, true], [5, true], [5, true]])
   })
 
   it('runs one flush at a time, and starts the next one automatically', async () => {
     const timers = new ManualTimers()
     const releases: Array<() => void> = []
-    const store = new MemoryOrderedStore({ beforeWrite: async () => { await new Promise<void>(resolve => { releases.push(resolve) }) } })
+    const store = new MemoryOrderedStore({ beforeWrite: async ({ sync }) => { if (sync) await new Promise<void>(resolve => { releases.push(resolve) }) } })
     const machine = await open(store, { flushRows: 5, clock: timers })
     await machine.apply(fill(1, 5))
     await machine.apply(fill(6, 20))
@@ -288,7 +284,7 @@ describe('KvMachine', () => {
     await machine.flush()
     await flipBit(store, (await storedPages(store))[0])
     await expect(machine.get(bytes('k0001'))).rejects.toThrow(StoreCorruptError)
-    await expect(stateOf(machine)).rejects.toThrow(/a row cannot be read/)
+    await expect(stateOf(machine)).rejects.toThrow(/does not match its tag/)
     await store.batch([{ type: 'put', key: keysOf.meta, value: bytes('what') }], { sync: true })
     await expect(open(store)).rejects.toThrow(StoreCorruptError)
   })

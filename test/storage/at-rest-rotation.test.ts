@@ -144,13 +144,16 @@ describe('a new key', () => {
     const row = opened.kv.get(bytes('k9'))
     const log = opened.group.read(5, 1 << 20)
     both.use(idOf(NEW))
-    await rewritten(opened)
+    // The old segment stays for the view, and the rotation ends after that.
+    await vi.waitUntil(() => on.segments.held.bytes > 0)
     both.drop(idOf(OLD))
     gate.open()
     expect(text(await row)).toBe('secret 9')
     expect((await log).map(({ index }) => index)).toEqual([5, 6, 7, 8, 9])
     expect(byteString(Buffer.concat(await collect(view.source)))).toContain('secret 9')
     await view.close()
+    await rewritten(opened)
+    expect(opened.group.atRest.needs).toEqual([idOf(NEW)])
   })
 
   it('also seals writes that were prepared with the old key', async () => {
@@ -160,7 +163,9 @@ describe('a new key', () => {
     const opened = await open(on, both)
     const ops: StoreOp[] = []
     opened.group.putStable(ops, 'promise', bytes('late'))
-    const restore = await opened.kv.prepareRestore((await opened.kv.snapshot()).source, metaAt(12, 1))
+    const { source, close } = await opened.kv.snapshot()
+    const restore = await opened.kv.prepareRestore(source, metaAt(12, 1))
+    await close()
     both.use(idOf(NEW))
     await rewritten(opened)
     await on.batch([...ops, ...restore.ops], { sync: true })
@@ -170,10 +175,10 @@ describe('a new key', () => {
     await sameEpoch(on)
   })
 
-  it('skips a damaged record and reports it', async () => {
+  it.each([['record', 'h', /a part of its history cannot be read/], ['page', 'y', /does not match its tag/]])('skips a damaged %s and reports it', async (_, part, damage) => {
     const on = new MemoryOrderedStore()
     await (await populate(on, ring(OLD))).group.close()
-    const [[key, value]] = (await dumpRows(on)).filter(([key]) => byteString(key).includes('k7'))
+    const [[key, value]] = (await dumpRows(on)).filter(([key]) => byteString(key).includes(`data/r\0\0\0\x01${part}`))
     await on.batch([{ type: 'put', key, value: value.map((byte, i) => i === 30 ? byte ^ 1 : byte) }], { sync: true })
     const { all, log } = new Lines()
     const group = await openGroupStorage(on, NAMESPACE, { keys: ring(NEW, OLD), log })
@@ -181,8 +186,8 @@ describe('a new key', () => {
     expect(all[0]).toMatch(/1 records on this node could not be opened/)
     expect(group.atRest.needs).toEqual([idOf(NEW)])
     await group.close()
-    // The scrub has read the rows before it with the new key.
-    await expect(open(on, ring(NEW))).rejects.toThrow(/a row cannot be read/)
+    // The records before it were read with the new key.
+    await expect(open(on, ring(NEW))).rejects.toThrow(damage)
   })
 })
 

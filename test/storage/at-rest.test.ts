@@ -1,7 +1,8 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Cipheriv } from 'node:crypto'
+import { describe, expect, it, vi } from 'vitest'
 import { EncryptionKeyError, StoreCorruptError } from '../../src/errors.js'
 import { counterNonce, EncryptionKey, sealAt } from '../../src/crypto/index.js'
-import { decodeEpochs, encodeEpochs, Epoch } from '../../src/storage/at-rest/epochs.js'
+import { decodeEpochs, encodeEpochs } from '../../src/storage/at-rest/epochs.js'
 import { KeyLayout } from '../../src/storage/keys.js'
 import { encodeSealed } from './sealed-records.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
@@ -9,8 +10,9 @@ import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { copyOf, dumpRows, held, idOf, ids, Lines, NEW, OLD, open, OTHER, populate, rewritten, ring } from './at-rest-support.js'
 import { byteString } from '../../src/base/bytes.js'
 import { freeIfMarked, markFreeable } from '../../src/base/memory/free.js'
-import { entry, kvPut } from '../machine/support.js'
-import { bytes, collect, NAMESPACE, metaAt, stream, text } from './support.js'
+import { openMachine } from '../kv/store/support.js'
+import { entry, kvPut, ManualTimers } from '../machine/support.js'
+import { bytes, collect, NAMESPACE, metaAt, settled, stream, text } from './support.js'
 import type { KeyRing } from '../../src/crypto/index.js'
 import type { GroupStorage, OrderedStore } from '../../src/storage/types.js'
 
@@ -26,8 +28,11 @@ async function refusal (on: OrderedStore, key: KeyRing | undefined): Promise<Err
 }
 
 const put = async (on: OrderedStore, key: Uint8Array, value: Uint8Array): Promise<void> => { await on.batch([{ type: 'put', key, value }], { sync: true }) }
-/** Returns the kind of a record from its key. Records of the state machine have their table: `h` for history, `k` for rows. */
+/** Returns the kind of a record from its key. Records of the state machine have their part: `h` for history, `y` for pages, `z` for their list. */
 const kindOf = (key: Uint8Array): string => byteString(key.subarray(keys.all.gte.length)).replace(/^(data\/r)....(.).*/s, '$1/$2').replace(/[^a-z/-].*/s, '')
+
+/** Returns all entries but the pages of rows, which have the keys of their segments. */
+const records = async (on: OrderedStore): Promise<Array<[Uint8Array, Uint8Array]>> => (await dumpRows(on)).filter(([key]) => !keys.isPage(key))
 
 describe('encryption at rest', () => {
   it('returns all data after a restart, and stores none of it in plain text', async () => {
@@ -38,31 +43,33 @@ describe('encryption at rest', () => {
     expect(await held(on, ring(OLD))).toEqual(await held(plain))
     expect(await held(plain)).toMatchObject({ promise: 'secret promise', applied: 9, snapshots: ['secret of the snapshot'] })
     const holds = async (on: OrderedStore): Promise<number> => (await dumpRows(on)).filter(([, value]) => byteString(value).includes('secret')).length
-    expect(await holds(plain)).toBeGreaterThan(5)
+    expect(await holds(plain)).toBeGreaterThan(3)
     expect(await holds(on)).toBe(0)
   })
 
-  it('seals every record except the record of epochs', async () => {
+  it('seals every record except the record of epochs, and has no name of a row', async () => {
     const on = new MemoryOrderedStore()
     await populate(on, ring(OLD))
     const rows = await dumpRows(on)
-    expect(rows.filter(([, value]) => value[0] !== 0x82).map(([key]) => byteString(key))).toEqual([byteString(keys.epochs)])
+    expect(rows.filter(([key]) => byteString(key).endsWith('k7'))).toEqual([])
+    expect((await records(on)).filter(([, value]) => value[0] !== 0x82).map(([key]) => byteString(key))).toEqual([byteString(keys.epochs)])
     expect(new Set(rows.map(([key]) => kindOf(key)))).toEqual(new Set([
-      'data/m', 'data/p', 'data/r/h', 'data/r/k', 'epochs', 'log/', 'snap/chunk/', 'snap/manifest/', 'stable/named/promise', 'stable/raft/hard-state',
+      'data/m', 'data/p', 'data/r/h', 'data/r/y', 'data/r/z', 'epochs', 'log/', 'snap/chunk/', 'snap/manifest/', 'stable/named/promise', 'stable/raft/hard-state',
       'stable/raft/identity', 'stable/raft/log-start', 'stage/manifest'
     ]))
   })
 
   it('lets other work run while it seals many rows', async () => {
-    const { kv } = await open(new MemoryOrderedStore(), ring(OLD))
+    const [on, clock] = [new MemoryOrderedStore(), new ManualTimers()]
+    const kv = await openMachine(on, { vault: (await openGroupStorage(on, NAMESPACE, { keys: ring(OLD) })).vault, clock })
     await kv.apply(Array.from({ length: 5_000 }, (_, i) => entry(i + 1, kvPut(`k${i}`, 'v'))))
-    const seal = vi.spyOn(Epoch.prototype, 'seal')
-    onTestFinished(() => { seal.mockRestore() })
-    const flushed = kv.flush()
-    while (seal.mock.calls.length === 0) await new Promise(resolve => setImmediate(resolve))
-    expect(seal.mock.calls.length).toBeLessThan(5_000)
+    // Time passes only while pages are sealed.
+    using seals = vi.spyOn(Cipheriv.prototype, 'update')
+    clock.now = () => 10 * seals.mock.calls.length
+    const [flushed, seen] = [kv.flush(), new Set<number>()]
+    for (; kv.durableIndex === 0; await settled()) seen.add(seals.mock.calls.length)
     await flushed
-    expect(seal.mock.calls.length).toBeGreaterThan(5_000)
+    expect(seen.size).toBeGreaterThan(5)
   })
 
   it('frees a large value that may be freed once it is sealed, and no other', async () => {
@@ -81,7 +88,7 @@ describe('encryption at rest', () => {
   it('does not change the format of a namespace without a key', async () => {
     const on = new MemoryOrderedStore()
     const { group } = await populate(on, undefined)
-    expect((await dumpRows(on)).map(([, value]) => value[0]).every(format => format < 0x80)).toBe(true)
+    expect((await records(on)).map(([, value]) => value[0]).every(format => format < 0x80)).toBe(true)
     expect(await on.get(keys.epochs)).toBeUndefined()
     expect(group.atRest).toEqual({ needs: [], plain: true, rewritten: 0 })
   })
@@ -89,7 +96,7 @@ describe('encryption at rest', () => {
   it('refuses a record that was moved to another place', async () => {
     const on = new MemoryOrderedStore()
     await populate(on, ring(OLD))
-    const rows = (await dumpRows(on)).filter(([key]) => byteString(key) !== byteString(keys.epochs))
+    const rows = (await records(on)).filter(([key]) => byteString(key) !== byteString(keys.epochs))
     for (const [key, value] of rows) {
       const others = rows.filter(([other]) => byteString(other) !== byteString(key))
       expect(others.length).toBeGreaterThan(10)
@@ -103,7 +110,7 @@ describe('encryption at rest', () => {
 
   it.each([
     'log/', 'stable/raft/hard-state', 'stable/raft/identity', 'stable/raft/log-start', 'snap/manifest/', 'stage/manifest', 'stable/named/promise', 'data/r/h',
-    'data/r/k', 'data/m', 'snap/chunk/'
+    'data/r/y', 'data/r/z', 'data/m', 'snap/chunk/'
   ])('is damaged, and says so, with another record of its own under %s', async kind => {
     const on = new MemoryOrderedStore()
     await populate(on, ring(OLD))
@@ -121,7 +128,7 @@ describe('encryption at rest', () => {
     await populate(on, ring(OLD))
     const { vault } = await openGroupStorage(await copyOf(on), NAMESPACE, { keys: ring(OLD) })
     let flips = 0
-    for (const [key, value] of await dumpRows(on)) {
+    for (const [key, value] of await records(on)) {
       if (byteString(key) === byteString(keys.epochs)) continue
       for (let at = 0; at < Math.min(value.length, 400); at++) {
         const flipped = value.slice()
@@ -216,11 +223,11 @@ describe('encryption at rest', () => {
     const before = await held(on, ring(OLD))
     const { vault } = await openGroupStorage(await copyOf(on), NAMESPACE, { keys: ring(OLD) })
     const key = new EncryptionKey(OLD).derive('at rest', salt, [NAMESPACE])
-    for (const [counter, [at, stored]] of (await dumpRows(on)).entries()) {
+    for (const [counter, [at, stored]] of (await records(on)).entries()) {
       if (byteString(at) === byteString(keys.epochs)) continue
       await put(on, at, encodeSealed({ epoch: number, nonce: counterNonce(counter), box: sealAt(key, counter, vault.open(at, stored), at) }))
     }
-    expect(new Set((await dumpRows(on)).map(([, value]) => value[0]))).toEqual(new Set([0x81, 10]))
+    expect(new Set((await records(on)).map(([, value]) => value[0]))).toEqual(new Set([0x81, 10]))
     expect(await held(on, ring(OLD))).toEqual(before)
   })
 
@@ -292,7 +299,7 @@ describe('data from before encryption', () => {
     expect(opened.group.atRest.rewritten).toBeGreaterThan(1_000)
     expect(all.at(-1)).toBe(`${NAMESPACE}: all data on this node is now sealed with key ${idOf(OLD)}, and needs no other key`)
     await opened.group.close()
-    expect((await dumpRows(on)).filter(([, value]) => value[0] !== 0x82).map(([key]) => byteString(key))).toEqual([byteString(keys.epochs)])
+    expect((await records(on)).filter(([, value]) => value[0] !== 0x82).map(([key]) => byteString(key))).toEqual([byteString(keys.epochs)])
     expect(await held(on, ring(OLD))).toEqual(before)
   })
 
@@ -301,8 +308,9 @@ describe('data from before encryption', () => {
     await populate(on, undefined)
     const opened = await open(on, ring(OLD))
     const { source, close } = await opened.kv.snapshot()
-    await rewritten(opened)
+    await vi.waitUntil(() => on.segments.held.bytes > 0)
     expect(byteString(Buffer.concat(await collect(source)))).toContain('secret 9')
     await close()
+    await rewritten(opened)
   })
 })

@@ -101,7 +101,7 @@ describe('a bundle', () => {
     let now = 0
     clock.now = () => now++
     let release = (): void => {}
-    const store = new MemoryOrderedStore({ beforeWrite: async () => { await new Promise<void>(resolve => { release = resolve }) } })
+    const store = new MemoryOrderedStore({ beforeWrite: async ({ sync }) => { if (sync) await new Promise<void>(resolve => { release = resolve }) } })
     const machine = await open(store, clock)
     await machine.apply([entry(1, kvPut('a', '1'))])
     const first = machine.flush()

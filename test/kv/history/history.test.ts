@@ -1,10 +1,11 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { prefixRange } from '../../../src/base/bytes.js'
 import { CompactedError } from '../../../src/errors.js'
 import { KvMachine } from '../../../src/kv/kv-machine.js'
 import { decodeKvResult } from '../../../src/kv/definitions/kv-result.js'
 import { KvKeys } from '../../../src/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
+import { Runs } from '../../../src/storage/segments/runs.js'
 import { bytes, collect, diskStore, random, text } from '../../storage/support.js'
 import { entry, keysIn, kvDelete, kvPut, ManualTimers, metaAt, pieces, randomLog, stateOf } from '../../machine/support.js'
 import type { KvMachineOptions } from '../../../src/kv/kv-options.js'
@@ -23,15 +24,6 @@ async function open (store: OrderedStore, options: Partial<KvMachineOptions> = {
 }
 
 /** Counts the synchronous reads during commands. */
-class CountingStore extends MemoryOrderedStore {
-  reads = 0
-
-  override getNow (key: Uint8Array): Uint8Array | undefined {
-    this.reads++
-    return super.getNow(key)
-  }
-}
-
 /** Formats changes as text, for example `12: a=1 -b`. */
 const told = (changes: readonly KvChange[]): string[] => changes.map(({ revision, events }) =>
   `${revision}: ${events.map(event => event.type === 'put' ? `${text(event.row.key)}=${text(event.row.value)}` : `-${text(event.key)}`).join(' ')}`)
@@ -213,16 +205,17 @@ describe('applying', () => {
 
   it('ends many leases without repeated reads', async () => {
     const reads = async (leases: number): Promise<number> => {
-      const store = new CountingStore()
+      const store = new MemoryOrderedStore()
+      using lookups = vi.spyOn(Runs.prototype, 'get')
       const machine = await open(store)
       const ids = Array.from({ length: leases }, (_, i) => i + 1)
       const puts = ids.flatMap(lease => Array.from({ length: 50 }, (_, i) => ({ ...kvPut(`${lease}/${i}`, 'v'), lease })))
       await machine.apply([...ids.map(id => entry(id, { type: 'grant', ttl: 1_000 })), ...puts.map((put, i) => entry(leases + 1 + i, put))])
       await machine.flush()
-      store.reads = 0
+      lookups.mockClear()
       await machine.apply([entry(leases * 51 + 1, { type: 'revoke', leases: ids, expired: true })])
       expect(machine.leases().size).toBe(0)
-      return store.reads
+      return lookups.mock.calls.length
     }
     // Each lease has 50 keys. Together they are too many for the index of names.
     expect(await reads(90)).toBeLessThan(90 * 125)
@@ -230,7 +223,8 @@ describe('applying', () => {
 
   it('needs few reads for a transaction with many ranges', async () => {
     const reads = async (ranges: number): Promise<number> => {
-      const store = new CountingStore()
+      const store = new MemoryOrderedStore()
+      using lookups = vi.spyOn(Runs.prototype, 'get')
       const machine = await open(store)
       const keys = Array.from({ length: 200 }, (_, i) => bytes(`c${i}`))
       await machine.apply([entry(1, {
@@ -243,7 +237,7 @@ describe('applying', () => {
         else: []
       })])
       expect((await keysIn(machine, 'c')).length).toBe(200)
-      return store.reads
+      return lookups.mock.calls.length
     }
     expect(await reads(32)).toBeLessThan(2 * await reads(2))
   })

@@ -23,6 +23,9 @@ async function writeUpTo (machine: KvMachine, index: number): Promise<void> {
   await machine.flush()
 }
 
+/** Returns the batches that write something. Others delete the pages that a write has replaced. */
+const writesOf = ({ history }: MemoryOrderedStore): RecordedBatch[] => history.filter(({ ops }) => ops.some(({ type }) => type === 'put'))
+
 const sizeOf = ({ ops }: RecordedBatch): number => ops.reduce((sum, op) => sum + (op.type === 'put' ? op.value.length : 0), 0)
 
 it('a long history is written in several small batches, and a short one with its rows', async () => {
@@ -31,9 +34,9 @@ it('a long history is written in several small batches, and a short one with its
   await writeUpTo(machine, 50)
   expect(store.history).toHaveLength(1)
   await writeUpTo(machine, 600)
-  expect(store.history.length).toBeGreaterThan(4)
+  expect(writesOf(store).length).toBeGreaterThan(4)
   expect(Math.max(...store.history.map(sizeOf))).toBeLessThan(2 * BATCH_BYTES)
-  expect(store.history.every(({ sync }) => sync)).toBe(true)
+  expect(writesOf(store).every(({ sync }) => sync)).toBe(true)
 })
 
 it('after a crash between the batches of a write, every change is in the history once', async () => {
@@ -42,7 +45,7 @@ it('after a crash between the batches of a write, every change is in the history
   await writeUpTo(machine, 10)
   await writeUpTo(machine, 600)
   const [state, bytes] = [await stateOf(machine), await historyBytes(whole)]
-  for (let landed = 2; landed < whole.history.length; landed++) {
+  for (let landed = 2; landed < writesOf(whole).length; landed++) {
     const first = MemoryOrderedStore.replay(whole.history.slice(0, landed))
     expect((await open(first)).appliedIndex).toBe(10)
     expect(first.unsynced).toBe(0)
@@ -63,7 +66,7 @@ it('many compacted chunks are deleted in several batches, and the next start rep
   }
   await machine.apply([entry(1_501, { type: 'compact', revision: 1_500 })])
   await machine.flush()
-  expect(store.history.slice(1_501).map(({ ops }) => ops.length)).toEqual([1_000, 500])
+  expect(store.history.map(({ ops }) => ops.length).filter(length => length > 5)).toEqual([1_000, 500])
   expect(await historyBytes(store)).toBe(0)
   const crashed = store.crash()
   expect(await historyBytes(crashed)).toBeGreaterThan(0)

@@ -134,12 +134,12 @@ describe('openNodeStore', () => {
     expect(await dump(new LevelOrderedStore(await openLevel(path)))).toEqual(rows)
   })
 
-  it.each([3, 4, 5])('takes over format %i, so that the old version refuses it from then on', async format => {
+  it.each([3, 4, 5, 6])('takes over format %i, so that the old version refuses it from then on', async format => {
     const path = await temporaryDirectory()
     const node = await open(path)
     await node.store.batch([put('n/format', `raftmesh ${format}`)], { sync: true })
     await node.close()
-    expect(await dump((await open(path)).store)).toEqual([['n/format', 'raftmesh 6']])
+    expect(await dump((await open(path)).store)).toEqual([['n/format', 'raftmesh 7']])
   })
 
   it('moves the logs of format 2 from LevelDB into the journal, also after a crash', async () => {
@@ -158,11 +158,11 @@ describe('openNodeStore', () => {
     write.mockRejectedValueOnce(new Error('the disk is full'))
     await expect(open(path)).rejects.toThrow('the disk is full')
     // The old version must refuse the directory from the first change on.
-    await level(async store => { expect(await dump(store)).toContainEqual(['n/format', 'raftmesh 6']) })
+    await level(async store => { expect(await dump(store)).toContainEqual(['n/format', 'raftmesh 7']) })
     for (const crashed of [true, false]) {
       const converted = await open(path)
       expect((await dump(converted.store)).filter(([key]) => key !== 'n/split-batch')).toEqual([['g/raft/a\0data/x', 'row'], ['g/raft/a\0log/\0\0\0\0\0\0\0\x01', 'entry'],
-        ['g/raft/a\0stable/raft/hard-state', 'vote'], ['n/format', 'raftmesh 6']])
+        ['g/raft/a\0stable/raft/hard-state', 'vote'], ['n/format', 'raftmesh 7']])
       await converted.close()
       await level(async store => {
         expect(await store.get(logRecord.key)).toBeUndefined()
