@@ -1,6 +1,6 @@
 /** Up to format 6, each row and record was an entry of LevelDB. Only the migration and the commands that only read use this reader. */
 import { concat, concatShared, isBefore } from '../../base/bytes.js'
-import { CodecError, verifyChecksum } from '../../base/codec.js'
+import { CodecError, readU64, verifyChecksum } from '../../base/codec.js'
 import { corruptError, decodeStored, GENERATION_PARTS } from '../../storage/index.js'
 import { isRowKey, KvKeys, NUMBERS_BYTES, ROW_HEADS, TIMED_NUMBERS_BYTES } from '../rows/kv-rows.js'
 import type { ReadOptions, RowSource, RowView, SlotStorage, StoredRow } from '../../storage/index.js'
@@ -19,6 +19,8 @@ function convertOldRow (key: Uint8Array, checksummed: Uint8Array): Uint8Array {
   const body = verifyChecksum(isTimed ? TIMED_ROW : ROW, key, checksummed)
   const numbers = isTimed ? TIMED_NUMBERS_BYTES : NUMBERS_BYTES
   if (body.length < numbers) throw new CodecError(`it has only ${checksummed.length} bytes`)
+  // A number that is too large must count as damage, and later readers do not expect one.
+  for (let at = 0; at < numbers; at += 8) readU64(body, at)
   return concatShared([ROW_HEADS[numbers], body])
 }
 
