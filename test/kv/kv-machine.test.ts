@@ -9,9 +9,9 @@ import { RowCache } from '../../src/kv/rows/row-cache.js'
 import { isRowKey, KvKeys } from '../../src/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { Runs } from '../../src/storage/segments/runs.js'
-import { bytes, collect, gated, diskStore, random, settled, text } from '../storage/support.js'
+import { bytes, collect, diskStore, random, settled, text } from '../storage/support.js'
 import { contents, entry, keysIn, kvDelete, kvPut, ManualTimers, metaAt, noop, pieces, randomLog, stateOf } from '../machine/support.js'
-import { flipBit, storedBytes, storedPages } from '../storage/segments/support.js'
+import { flipBit, storedBytes, storedPages, tinyStore } from '../storage/segments/support.js'
 import { storedCells } from './store/support.js'
 import type { KvMachineOptions } from '../../src/kv/kv-options.js'
 import type { Entry } from '../../src/raft/types.js'
@@ -395,7 +395,8 @@ describe('a crash of the KV', () => {
         expect(await rowsIn(after), `batch ${k}`).toHaveLength(k < flipped ? 1200 : 2500)
       }
     }
-    expect(flipped - start).toBeGreaterThan(3)
+    // The history, the rows with their list, and the switch. Tiny segments have a test of their own.
+    expect(flipped - start).toBe(3)
   }, 30_000)
 
   it('never writes a restore over rows of one that was abandoned', async () => {
@@ -501,20 +502,24 @@ describe('a restore of the KV', () => {
     expect(await listed).toHaveLength(30)
   })
 
-  it('repeats a read if its generation was deleted meanwhile', async () => {
+  it('finishes a read in the generation in which it has begun, and deletes that afterwards', async () => {
     const leader = await open(new MemoryOrderedStore())
-    await leader.apply(fill(1, 30, 'new'))
-    const store = new MemoryOrderedStore()
-    const gate = gated(store)
-    const machine = await open(gate.store)
-    const restore = await machine.prepareRestore(pieces(await stateOf(leader), 100), metaAt(30))
+    await leader.apply(fill(1, 1_000, 'new'))
+    const store = tinyStore()
+    const machine = await open(store)
+    await machine.apply(fill(1, 1_000, 'old'))
+    await machine.flush()
+    const restore = await machine.prepareRestore(pieces(await stateOf(leader), 10_000), metaAt(1_000))
     await store.batch(restore.ops, { sync: true })
-    gate.hold()
-    const read = get(machine, 'k0007')
+    const [read, snapshot] = [machine.rows({ from: new Uint8Array(0), limit: 1_000, maxBytes: Infinity }), await machine.snapshot()]
+    const old = await stateOf(machine)
     await restore.commit()
-    gate.open()
-    // The key only exists in the new state, which was in force before the answer.
-    expect(await read).toBe('new')
+    await machine.cleaned()
+    expect(await get(machine, 'k0007')).toBe('new')
+    expect((await read).rows.map(({ value }) => text(value))).toEqual(Array(1_000).fill('old'))
+    expect(Buffer.concat(await collect(snapshot.source)).toString('latin1') === old).toBe(true)
+    await snapshot.close()
+    expect(await rowsIn(store)).toHaveLength(1_000)
   })
 })
 

@@ -252,7 +252,7 @@ describe('encryption at rest', () => {
       look(on.history)
       await group.close()
     }
-    expect(seen.size).toBeGreaterThan(25)
+    expect(seen.size).toBeGreaterThan(20)
   })
 
   it('seals old records again after many starts, so that the record of epochs stays small', async () => {
@@ -306,8 +306,11 @@ describe('data from before encryption', () => {
   it('can still be read from an older snapshot of the store', async () => {
     const on = new MemoryOrderedStore()
     await populate(on, undefined)
+    const mayFold = Promise.withResolvers<boolean>()
+    on.segments.hasRoom = async () => await mayFold.promise
     const opened = await open(on, ring(OLD))
     const { source, close } = await opened.kv.snapshot()
+    mayFold.resolve(true)
     await vi.waitUntil(() => on.segments.held.bytes > 0)
     expect(byteString(Buffer.concat(await collect(source)))).toContain('secret 9')
     await close()

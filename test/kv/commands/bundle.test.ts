@@ -100,8 +100,8 @@ describe('a bundle', () => {
     const clock = new ManualTimers()
     let now = 0
     clock.now = () => now++
-    let release = (): void => {}
-    const store = new MemoryOrderedStore({ beforeWrite: async ({ sync }) => { if (sync) await new Promise<void>(resolve => { release = resolve }) } })
+    const disk = Promise.withResolvers<void>()
+    const store = new MemoryOrderedStore({ beforeWrite: async () => { await disk.promise } })
     const machine = await open(store, clock)
     await machine.apply([entry(1, kvPut('a', '1'))])
     const first = machine.flush()
@@ -113,11 +113,9 @@ describe('a bundle', () => {
     const applying = machine.apply([entry(3, bundle(...Array.from({ length: 200 }, () => kvPut('b', '1'))))])
     expect(applying).toBeInstanceOf(Promise)
     await settled()
-    release()
+    disk.resolve()
     await first
     await applying
-    await settled()
-    release()
     await second
     expect(machine.durableIndex).toBe(3)
   })

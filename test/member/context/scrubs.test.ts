@@ -4,11 +4,12 @@ import { verdictOf } from '../../../src/member/damage/comparison.js'
 import { disputeAfter } from '../../../src/member/damage/dispute.js'
 import { Scrubber } from '../../../src/member/damage/scrubber.js'
 import { Scrubs } from '../../../src/member/context/scrubs.js'
-import { prefixRange } from '../../../src/base/bytes.js'
+import { segmentKey } from '../../../src/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { statusOf } from '../../formation/group.js'
+import { writeBehind } from '../../kv/store/support.js'
 import { entry, kvPut } from '../../machine/support.js'
-import { bytes, collect, NAMESPACE } from '../../storage/support.js'
+import { bytes, NAMESPACE } from '../../storage/support.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
 import type { ScrubLimits } from '../../../src/member/context/scrubs.js'
@@ -48,10 +49,7 @@ describe('a member', () => {
     await first.open()
     await first.apply([entry(1, kvPut('a', '1')), entry(2, kvPut('b', '1'))])
     await first.close()
-    const loseRow = async (): Promise<void> => {
-      const [key] = (await collect(store.range(prefixRange(bytes('g'))))).flat().at(-1) as [Uint8Array, Uint8Array]
-      await store.batch([{ type: 'del', key }], { sync: true })
-    }
+    const loseRow = async (): Promise<void> => { await writeBehind(store, [{ key: segmentKey('row', bytes('b')), value: undefined }]) }
     if (isDamaged) await loseRow()
     const machine = new KvMachine({ store, namespace: NAMESPACE, clock, openingScrub: scrubs })
     await machine.open()

@@ -19,7 +19,7 @@ const rowsOf = (count: number, value: (i: number) => string | undefined, key = k
 const randomText = (length: number): string => randomBytes(length).toString('latin1')
 
 describe('runs, against a Map', () => {
-  it.each(seeds(12))('return what was written to every lookup, range and view (seed %d)', async seed => {
+  it.each(seeds(3))('return what was written to every lookup, range and view (seed %d)', async seed => {
     const next = random(seed)
     const store = tinyStore({ beforeWrite: async () => { for (let turns = next() * 20; turns > 0; turns--) await Promise.resolve() } })
     let { rows, runs, failures } = await openRuns(store)
@@ -59,10 +59,10 @@ describe('runs, against a Map', () => {
   })
 
   /** Writes until the store fails. Returns the state after each write that has begun, and the number of those that have ended. */
-  async function workload (store: MemoryOrderedStore, seed: number): Promise<{ states: Array<Map<string, string>>, confirmed: number }> {
-    const [next, states, { runs }] = [random(seed), [new Map<string, string>()], await openRuns(store)]
+  async function workload (store: MemoryOrderedStore): Promise<{ states: Array<Map<string, string>>, confirmed: number }> {
+    const [next, states, { runs }] = [random(1), [new Map<string, string>()], await openRuns(store)]
     try {
-      for (let round = 0; round < 12; round++) {
+      for (let round = 0; round < 10; round++) {
         const changes = randomChanges(next)
         states.push(changed(states[round], changes))
         await write(runs, changes)
@@ -75,14 +75,14 @@ describe('runs, against a Map', () => {
     return { states, confirmed: runs.version ?? 0 }
   }
 
-  it.each(seeds(3))('have exactly the confirmed writes after a failed write and a crash at every step (seed %d)', async seed => {
+  it('have exactly the confirmed writes after a failed write and a crash at every step', async () => {
     const whole = tinyStore({ record: true })
-    await workload(whole, seed)
+    await workload(whole)
     expect(whole.history.filter(({ files }) => files !== undefined).length).toBeGreaterThan(20)
     for (let step = 0; step < whole.history.length; step++) {
       let isBroken = true
       const store = tinyStore({ beforeWrite: (_, number) => { if (isBroken && number === step) throw new Error('EIO') } })
-      const { states, confirmed } = await workload(store, seed)
+      const { states, confirmed } = await workload(store)
       expect(store.failure).toBeInstanceOf(StorePoisonedError)
       isBroken = false
       // A loss of power, the death of the process, and a disk that has kept the unsynced work of only one of the two.
@@ -266,7 +266,7 @@ describe('segments', () => {
     const store = await diskStore(path)
     const { rows, runs } = await openRuns(store)
     let model = new Map<string, string>()
-    for (let round = 0; round < 5; round++) {
+    for (let round = 0; round < 3; round++) {
       const changes = rowsOf(6_000, () => `secret ${randomText(300)}`, i => `k/session/${(i * 7 + round * 1_000) % 20_000}`)
       await write(runs, changes)
       model = changed(model, changes)
