@@ -24,6 +24,7 @@ export const SLOW = [
   'test/kv/kv-machine.test.ts',
   'test/kv/rules/quota.test.ts',
   'test/kv/store/encoded-items.test.ts',
+  'test/kv/store/segments.test.ts',
   'test/machine/members.test.ts',
   'test/mutants/build.test.ts',
   'test/recovery/merge/importer.test.ts',

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { ClosedError } from '../../src/errors.js'
 import { bytes, collect, del, dump, put, random, text } from './support.js'
-import type { OrderedStore, StoreOp } from '../../src/storage/types.js'
+import type { OrderedStore } from '../../src/storage/types.js'
 
 const ALL = { gte: Uint8Array.of(0), lt: new Uint8Array(16).fill(0xff) }
 
