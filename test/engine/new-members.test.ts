@@ -98,7 +98,7 @@ describe('a new member', () => {
     const { world, leader } = await lone()
     await write(world, MANY)
     const [held, snapshot] = [Promise.withResolvers<void>(), leader.machine.snapshot.bind(leader.machine)]
-    const build = vi.spyOn(leader.machine, 'snapshot').mockImplementation(async () => await held.promise.then(snapshot))
+    const build = vi.spyOn(leader.machine, 'snapshot').mockImplementation(async options => await held.promise.then(async () => await snapshot(options)))
     const [removed, kept] = await begin(world, leader, 'b', 'c')
     await world.until(() => build.mock.calls.length > 0)
     const removal = leader.handle.changeMembers([{ op: 'remove', member: removed.handle.self }])
@@ -163,7 +163,7 @@ describe('a new member', () => {
     const other = await leader.node.open('/raft/b', ['a'], { hosted: machine })
     await world.until(() => machine.appliedIndex > 1)
     const [held, snapshot] = [Promise.withResolvers<void>(), machine.snapshot.bind(machine)]
-    vi.spyOn(machine, 'snapshot').mockImplementation(async () => await held.promise.then(snapshot))
+    vi.spyOn(machine, 'snapshot').mockImplementation(async options => await held.promise.then(async () => await snapshot(options)))
     const built = other.handle.snapshot()
     await world.pass(ms)
     world.clock.setTimer(500, held.resolve)

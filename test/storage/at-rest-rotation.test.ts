@@ -70,11 +70,12 @@ describe('a new key', () => {
     const on = tinyStore()
     const both = ring(OLD, NEW)
     const [sealed, mayLand] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
-    using _ = vi.spyOn(on.files, 'write').mockImplementation(async (path, bytes) => {
+    const write = on.files.write.bind(on.files)
+    on.files.write = async (path, bytes) => {
       sealed.resolve()
       await mayLand.promise
-      on.files.land({ path, bytes: bytes.slice() })
-    })
+      await write(path, bytes)
+    }
     const opened = await open(on, both)
     await opened.kv.apply(Array.from({ length: 600 }, (_, i) => entry(i + 1, kvPut(`k${i}`, 'v'))))
     const flushed = opened.kv.flush()

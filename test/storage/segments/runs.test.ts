@@ -62,7 +62,7 @@ describe('runs, against a Map', () => {
   async function workload (store: MemoryOrderedStore): Promise<{ states: Array<Map<string, string>>, confirmed: number }> {
     const [next, states, { runs }] = [random(1), [new Map<string, string>()], await openRuns(store)]
     try {
-      for (let round = 0; round < 10; round++) {
+      for (let round = 0; round < 12; round++) {
         const changes = randomChanges(next)
         states.push(changed(states[round], changes))
         await write(runs, changes)
