@@ -768,8 +768,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
    * @throws StoreCorruptError
    */
   async scrub (pace?: (bytes: number, rows: number) => Promise<void>): Promise<string> {
-    // The footers must come from the disk too.
-    this.#tables.dropCache()
     const view = this.#view()
     const digest = new StateDigest(view.check.expected)
     try {
@@ -777,7 +775,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         await pace?.(bytes, rows)
         return true
       }
-      await this.#reported(this.#scrub(view, { pace: goOn, digest }))
+      await this.#reported(view.tables.runs.checkStored().then(async () => { await this.#scrub(view, { pace: goOn, digest }) }))
       return digest.finish()
     } finally {
       await view.snapshot.close()
@@ -860,7 +858,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const wholeSegments = isStreamed && this.#commandSet >= NEEDED_SETS.wholeSegments
     const view = this.#view()
     const size = new SizeEstimate(view.check, this.#history.bytes)
-    const source = size.measure(view.tables.encode(view, view.check, view.recent, { fingerprint: this.#fingerprint?.last.value, wholeSegments }))
+    const encoding = { fingerprint: this.#fingerprint?.last.value, wholeSegments }
+    const source = size.measure(view.tables.encode(view, view.check, view.recent, encoding))
     const releaseLog = this.#holdLog()
     const close = async (): Promise<void> => {
       releaseLog()

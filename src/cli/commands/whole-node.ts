@@ -108,7 +108,8 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
 function unmigratedText (namespaces: readonly string[]): string[] {
   if (namespaces.length === 0) return []
   const more = namespaces.length > MAX_NAMED ? ` and ${namespaces.length - MAX_NAMED} more` : ''
-  return [`The data directory still has plain names of keys from an earlier version, of ${namespaces.slice(0, MAX_NAMED).join(', ')}${more}. ` +
+  const names = namespaces.slice(0, MAX_NAMED).join(', ') + more
+  return [`The data directory still has plain names of keys from an earlier version, of ${names}. ` +
     'They go within a minute once this node has joined the namespace with its keys. If they stay, the log says why data that was set ' +
     'aside cannot be migrated. "raftmesh drop-data" deletes data that you no longer need']
 }

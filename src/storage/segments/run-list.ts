@@ -8,6 +8,7 @@ import { segmentsOf } from './run.js'
 import { DELETED } from './segment.js'
 import type { StoreOp } from '../entry-store.js'
 import type { RowSource, RowView } from './read-pages.js'
+import type { RunRecord } from './run-record.js'
 import type { Run } from './run.js'
 import type { Shelf } from './shelf.js'
 
@@ -36,16 +37,25 @@ export class RunList implements RowSource {
 
   /** @throws StoreCorruptError */
   load (): void {
-    const { shelf, shelf: { slot: { store, vault, namespace } } } = this
-    const at = this.#recordKey
-    const stored = store.getNow(at)
-    if (stored === undefined) return
-    const { version, nextId, runs } = decodeStored(namespace, 'the list of its rows', () => {
-      return decodeRunRecord(at, vault.open(at, stored), facts => shelf.stored(facts))
+    const record = this.#read()
+    if (record === undefined) return
+    this.shelf.open(segmentsOf(record.runs))
+    this.shelf.nextId = record.nextId
+    this.#set(record.runs, record.version)
+  }
+
+  /**
+   * Checks that the next start would find this list.
+   *
+   * @throws StoreCorruptError
+   */
+  async checkStored (): Promise<void> {
+    const idsOf = (runs: readonly Run[] = []): string => segmentsOf(runs).map(({ facts }) => facts.id).join()
+    await this.#inTurn(async () => {
+      const record = this.#read()
+      if (record?.version === this.version && idsOf(record?.runs) === idsOf(this.runs)) return
+      throw this.shelf.damage('the list of its rows is not the one that was written last')
     })
-    shelf.open(segmentsOf(runs))
-    shelf.nextId = nextId
-    this.#set(runs, version)
   }
 
   get (key: Uint8Array): Uint8Array | undefined {
@@ -100,6 +110,14 @@ export class RunList implements RowSource {
   async settled (): Promise<void> { await this.#changing }
 
   get #recordKey (): Uint8Array { return concat(this.shelf.prefix, GENERATION_PARTS.record) }
+
+  #read (): RunRecord | undefined {
+    const { shelf, shelf: { slot: { store, vault, namespace } } } = this
+    const at = this.#recordKey
+    const stored = store.getNow(at)
+    const decode = (sealed: Uint8Array): RunRecord => decodeRunRecord(at, vault.open(at, sealed), facts => shelf.stored(facts))
+    return stored && decodeStored(namespace, 'the list of its rows', () => decode(stored))
+  }
 
   #set (runs: readonly Run[], version: number | undefined): void {
     const before = this.runs

@@ -125,7 +125,8 @@ export class RunWriter implements AsyncDisposable {
     const { shelf, options: { share, takeRoom } } = this
     const id = shelf.nextId++
     const builder = next instanceof SegmentBuilder ? next : undefined
-    const built = builder ? await runInTurns(builder.finish(shelf.shared.secret, concat(shelf.prefix, u64(id))), share) : next as BuiltSegment
+    const sealing = builder?.finish(shelf.shared.secret, concat(shelf.prefix, u64(id)))
+    const built = sealing === undefined ? next as BuiltSegment : await runInTurns(sealing, share)
     await this.#writing
     await takeRoom?.(built.stored.length)
     const segment = shelf.create(id, built)

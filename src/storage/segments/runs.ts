@@ -118,6 +118,16 @@ export class Runs implements RowSource {
 
   dropCache (): void { for (const segment of this.shelf.segments) segment.dropCache() }
 
+  /**
+   * Begins a scrub: checks the record, and has the footers read from the disk again.
+   *
+   * @throws StoreCorruptError
+   */
+  async checkStored (): Promise<void> {
+    this.dropCache()
+    await this.#list.checkStored()
+  }
+
   /** Stores rows, which come in the order of their keys, in one synced batch with `commit`. Writes must not overlap. */
   async write (rows: Iterable<NewRow>, commit: Commit, share: Share): Promise<void> {
     while (this.#backlog > MAX_RUNS && this.#stepping !== undefined) await this.#stepping
