@@ -1,16 +1,18 @@
-import { damageRow, rowDamages } from './damaged-rows.js'
+import { rowDamages, RowForger } from './damaged-rows.js'
+import { byteDamages, damageBytes } from './damaged-segments.js'
 import { RaftMeshError } from '../../../src/errors.js'
-import type { RowDamage } from './damaged-rows.js'
+import type { ByteDamage, Strike } from './damaged-segments.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { Random } from '../random.js'
 import type { KvMachine } from '../../../src/kv/index.js'
-import type { StoreOp } from '../../../src/storage/index.js'
 
 /** Time limit for a moment in which an older copy of a disk is safe, and the interval of the checks. */
 const SAFE_WITHIN_MS = 400
 const LOOK_MS = 1
 const VERIFY_MS = 3_000
+/** Share of the faults that forge a row. The others damage stored bytes. */
+const FORGED_SHARE = 0.3
 
 /** The part of the nemesis that limits the loss of data. */
 export interface Losses {
@@ -22,8 +24,8 @@ export interface Losses {
 }
 
 /**
- * Damage that no checksum of a single record shows: changed, missing and outdated rows, and an older copy of a whole disk. A member must
- * find it and repair itself. Each fault strikes only where the product promises right answers, so all oracles stay in force.
+ * Damaged segments and records, forged rows, and an older copy of a whole disk. A member must find the damage and repair itself. Each fault
+ * strikes only where the product promises right answers, so all oracles stay in force.
  */
 export class Damage {
   /** Whether a disk has been damaged. Its member may find that at any later time. */
@@ -32,24 +34,34 @@ export class Damage {
 
   constructor (private readonly world: World, private readonly random: Random, private readonly losses: Losses) {}
 
-  /** Kills a node, and damages any row. The node must notice that before it answers anything. */
+  /** Kills a node, and damages any part of its state. The node must notice that before it answers anything. */
   ofStopped (node: SimNode): void {
-    this.withRows(node, namespace => {
+    const { random } = this
+    this.withRows(node, coldKey => random.pick([coldKey, ...this.world.workload.keys]), forger => {
       node.crash()
-      node.disk.alter(this.draw(node, namespace, this.random.pick(rowDamages)))
+      if (random.chance(FORGED_SHARE)) {
+        const damage = random.pick(rowDamages)
+        if (forger.damageStopped(node.disk, damage)) this.record(node, `has a forged row (${damage})`)
+      } else {
+        const strike = this.draw(node, forger.runs.shelf.slot.namespace, byteDamages)
+        if (strike !== undefined) node.disk.offline(strike)
+      }
       this.losses.startLater(node)
     })
   }
 
-  /**
-   * Damages a row below a running node. Until the next scrub, a read notices only a changed value. So other damage hits a row that only
-   * scrubs and snapshots read.
-   */
+  /** Damages the rows below a running node. Until the next scrub, no read notices a forged row. So that is one which no program reads. */
   ofRunning (node: SimNode): void {
-    this.withRows(node, (namespace, coldKey) => {
-      const damage = this.random.pick(rowDamages)
-      const ops = this.draw(node, namespace, damage, damage === 'value changed' ? this.random.pick(this.world.workload.keys) : coldKey)
-      if (ops.length > 0) this.run(node.disk.store.batch(ops, { sync: true }))
+    const { random } = this
+    this.withRows(node, coldKey => coldKey, forger => {
+      if (random.chance(FORGED_SHARE)) {
+        const damage = random.pick(rowDamages)
+        this.run(forger.store(forger.wrongRows(damage)))
+        this.record(node, `has a forged row (${damage})`)
+      } else {
+        const strike = this.draw(node, forger.runs.shelf.slot.namespace, byteDamages.filter(({ place }) => place !== 'history'))
+        if (strike !== undefined) this.run(strike(node.disk.store))
+      }
     })
   }
 
@@ -60,14 +72,14 @@ export class Damage {
   olderCopy (node: SimNode): void {
     const { scheduler } = this.world
     if (!this.losses.mayLose() || node.disk.store.failure !== undefined) return
-    const rows = node.disk.rows()
+    const copy = node.disk.copy()
     const epoch = this.epochOf(node)
     const ageMs = this.random.int(20, 300)
     const giveUpAt = scheduler.now + ageMs + SAFE_WITHIN_MS
     const look = (): void => {
       if (this.losses.mayLose() && this.epochOf(node) === epoch && this.othersHaveLogOf(node)) {
         node.crash()
-        node.disk.replace(rows)
+        node.disk.replace(copy)
         this.record(node, 'is an older copy')
         this.losses.startLater(node)
       } else if (scheduler.now < giveUpAt) scheduler.after(LOOK_MS, look)
@@ -100,13 +112,18 @@ export class Damage {
    * Brings rows to the disk, some in two versions, because a short run writes few by itself. Then calls `strike`, if a disk may be lost.
    * No program reads `coldKey`. Each fault has its own, because a write reads the version of its row.
    */
-  private withRows (node: SimNode, strike: (namespace: string, coldKey: string) => void): void {
+  private withRows (node: SimNode, keyToForge: (coldKey: string) => string, strike: (forger: RowForger) => void): void {
     if (node.hosts.size === 0 || !this.losses.mayLose()) return
     const coldKey = `${this.coldKeys++}-cold`
     const { life } = node
     const { namespace, cluster, kv } = this.random.pick([...node.hosts.values()])
     const machine = kv.state as KvMachine | undefined
-    const isRunning = (): boolean => node.life === life && kv.state === machine && node.disk.store.failure === undefined
+    const runs = node.disk.runsOf(namespace)
+    if (runs === undefined) return
+    const forger = new RowForger(runs, keyToForge(coldKey))
+    const isRunning = (): boolean => {
+      return node.life === life && kv.state === machine && node.disk.runsOf(namespace) === runs && node.disk.store.failure === undefined
+    }
     const write = async (): Promise<boolean> => {
       await cluster.set(coldKey, this.world.workload.value())
       await cluster.barrier()
@@ -114,9 +131,11 @@ export class Damage {
       return isRunning() && machine !== undefined && await machine.flush().then(() => true, () => false)
     }
     this.run((async () => {
-      if (!await write() || !await write()) return
+      if (!await write()) return
+      forger.remember()
+      if (!await write()) return
       // A crash must be an event of its own, because it drains the promise reactions.
-      this.world.scheduler.after(0, () => { if (isRunning() && this.losses.mayLose()) strike(namespace, coldKey) })
+      this.world.scheduler.after(0, () => { if (isRunning() && this.losses.mayLose()) strike(forger) })
     })())
   }
 
@@ -124,10 +143,16 @@ export class Damage {
     unlessRefused(call).catch((error: Error) => { this.world.fail('a call ends as documented', String(error.stack)) })
   }
 
-  private draw (node: SimNode, namespace: string, damage: RowDamage, key?: string): StoreOp[] {
-    const ops = damageRow(node.disk, { namespace, slot: this.world.watch.imageOf(node, namespace).slot, key }, damage, this.random)
-    if (ops.length > 0) this.record(node, `has a damaged row (${damage}): ${JSON.stringify(Buffer.from(ops[0].key).toString('latin1'))}`)
-    return ops
+  /** Returns the first of the damages, in a random order, that the disk can have. */
+  private draw (node: SimNode, namespace: string, damages: readonly ByteDamage[]): Strike | undefined {
+    const { slot } = this.world.watch.imageOf(node, namespace)
+    for (const damage of this.random.shuffle([...damages])) {
+      const strike = damageBytes(node.disk, { namespace, slot }, damage, this.random)
+      if (strike === undefined) continue
+      this.record(node, `has a damaged ${damage.place} (${damage.harm})`)
+      return strike
+    }
+    return undefined
   }
 
   private record (node: SimNode, what: string): void {

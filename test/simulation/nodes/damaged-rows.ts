@@ -1,46 +1,71 @@
-import { byteString, concat, prefixRange } from '../../../src/base/bytes.js'
-import { decodeMeta, KvKeys } from '../../../src/kv/rows/kv-rows.js'
+/** Wrong rows in segments whose tags are right, as a bug or bad memory would write them. Only tallies and fingerprints show these. */
+import { concat } from '../../../src/base/bytes.js'
+import { segmentKey } from '../../../src/kv/rows/kv-rows.js'
+import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
+import { plainVault } from '../../../src/storage/index.js'
+import { storedSegments } from './stored-segments.js'
 import type { SimDisk } from './sim-disk.js'
-import type { Random } from '../random.js'
-import type { StoreOp } from '../../../src/storage/index.js'
+import type { Slot } from './stored-segments.js'
+import type { NewRow, Runs } from '../../../src/storage/index.js'
 
-export const rowDamages = ['value changed', 'key changed', 'missing', 'older version'] as const
+export const rowDamages = ['key changed', 'missing', 'older version'] as const
 export type RowDamage = typeof rowDamages[number]
 
-export interface RowChoice {
-  readonly namespace: string
-  readonly slot: number
-  /** The key of the row. Default: any row, lease, session or chunk of the history. */
-  readonly key?: string | undefined
-}
+/** Writes wrong versions of one row past the machine. */
+export class RowForger {
+  private readonly key: Uint8Array
+  private older: Uint8Array | undefined
+  private queue: Promise<unknown> = Promise.resolve()
+  private readonly write: Runs['write']
 
-/** Returns the operations that damage one row of the key-value store on a disk. Returns none if no row can have this damage. */
-export function damageRow (disk: SimDisk, { namespace, slot, key }: RowChoice, damage: RowDamage, random: Random): StoreOp[] {
-  const keys = new KvKeys(namespace, slot)
-  const meta = disk.store.getNow(keys.meta)
-  if (meta === undefined) return []
-  const { generation } = decodeMeta(namespace, meta)
-  const prefix = key === undefined ? keys.generation(generation) : concat(keys.table(generation, 'row'), Buffer.from(key))
-  if (damage === 'older version') {
-    // This includes rows that were deleted since.
-    const older = disk.overwritten.filter(([at]) => byteString(at).startsWith(byteString(prefix)))
-    return older.length === 0 ? [] : [put(...random.pick(older))]
+  /** Writes must not overlap, so those of the machine wait for the forged ones from now on. Flush once before the first forgery. */
+  constructor (readonly runs: Runs, key: string) {
+    this.key = segmentKey('row', Buffer.from(key))
+    this.write = runs.write.bind(runs)
+    runs.write = async (...args) => { await this.inTurn(async () => { await this.write(...args) }) }
   }
-  const rows = disk.rows(prefixRange(prefix))
-  if (rows.length === 0) return []
-  const [at, value] = random.pick(rows)
-  switch (damage) {
-    case 'value changed': return [put(at, withFlippedBit(value, 0, random))]
-    case 'key changed': return [{ type: 'del', key: at }, put(withFlippedBit(at, keys.all.gte.length, random), value)]
-    case 'missing': return [{ type: 'del', key: at }]
+
+  /** Keeps the stored row as the older version. */
+  remember (): void { this.older = this.runs.get(this.key) }
+
+  /** Returns the rows that make a damage, or none if the row cannot have it. */
+  wrongRows (damage: RowDamage, runs = this.runs): NewRow[] {
+    const { key, older } = this
+    const value = runs.get(key)
+    if (damage === 'older version') return older === undefined ? [] : [{ key, value: [older] }]
+    if (value === undefined) return []
+    return [{ key, value: undefined }, ...damage === 'missing' ? [] : [{ key: concat(key, Buffer.from('?')), value: [value] }]]
   }
-}
 
-const put = (key: Uint8Array, value: Uint8Array): StoreOp => ({ type: 'put', key, value })
+  /** Returns the row as it is stored now, to undo a damage later. */
+  rightRows (): NewRow[] {
+    const value = this.runs.get(this.key)
+    return [{ key: this.key, value: value && [value] }]
+  }
 
-/** Returns a copy in which one bit differs, at the byte `from` or later. */
-function withFlippedBit (bytes: Uint8Array, from: number, random: Random): Uint8Array {
-  const copy = Uint8Array.from(bytes)
-  copy[random.int(from, copy.length - 1)] ^= 1 << random.int(0, 7)
-  return copy
+  /** Stores rows below the running machine. */
+  async store (rows: readonly NewRow[]): Promise<void> {
+    await this.inTurn(async () => { await this.write(rows, { ops: [], version: this.runs.version ?? 0 }, UNLIMITED_SHARE) })
+  }
+
+  /** Damages the row after its node has stopped. Returns false if the row cannot have this damage. */
+  damageStopped (disk: SimDisk, damage: RowDamage): boolean {
+    const { namespace, slot }: Slot = this.runs.shelf.slot
+    const stored = storedSegments(disk, { namespace, slot })
+    return stored !== undefined && disk.offline(async store => {
+      const opened = await store.segments.open({ store, namespace, slot, vault: plainVault })
+      const runs = opened.of(stored.generation)
+      runs.load()
+      const rows = this.wrongRows(damage, runs)
+      if (rows.length > 0) await runs.write(rows, { ops: [], version: runs.version ?? 0 }, UNLIMITED_SHARE)
+      await opened.release()
+      return rows.length > 0
+    })
+  }
+
+  private async inTurn (work: () => Promise<void>): Promise<void> {
+    const done = this.queue.then(work)
+    this.queue = Promise.allSettled([done])
+    await done
+  }
 }

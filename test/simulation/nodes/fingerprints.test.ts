@@ -1,44 +1,37 @@
 /** One member applies a command differently, because its store hides a row, or returns an older version of it. */
 import { describe, expect, it } from 'vitest'
-import { damageRow } from './damaged-rows.js'
+import { RowForger } from './damaged-rows.js'
 import { inMacrotask } from './drain.js'
-import { faultKinds } from './plan.js'
 import { hostOf, namespace, Triangle } from './triangle.js'
 import { Random } from '../random.js'
 import { parseHeader } from '../../../src/backup/backup-file.js'
 import type { RowDamage } from './damaged-rows.js'
-import type { Plan } from './plan.js'
 import type { Handle } from './programs/program.js'
 import type { SimNode } from './sim-node.js'
 import type { KvMachine } from '../../../src/kv/index.js'
 import type { Cluster } from '../../../src/member/cluster.js'
-import type { StoreOp } from '../../../src/storage/index.js'
+import type { Runs } from '../../../src/storage/index.js'
 
-/** The nemesis does not run. With this fault in the plan, the disks keep the older versions of their rows. */
-const every = { ...Object.fromEntries(faultKinds.map(kind => [kind, Infinity])), stoppedRow: 1 } as Plan['every']
 const text = new TextDecoder()
 const machineOf = (node: SimNode): KvMachine => hostOf(node).kv.state as KvMachine
 
-/** Writes two versions of a key, and damages its row on one node. Returns the operations that undo the damage. */
-function strike (triangle: Triangle, node: SimNode, damage: RowDamage, key = 'k'): StoreOp[] {
+/** Writes two versions of a key, and damages its row on one node. Returns a function that undoes the damage. */
+function strike (triangle: Triangle, node: SimNode, damage: RowDamage, key = 'k'): () => Promise<void> {
   const { cluster } = hostOf(node)
+  const forger = new RowForger(node.disk.runsOf(namespace.name) as Runs, key)
   triangle.await('the row is on the disk', async () => {
     for (const value of ['old', 'new']) {
+      forger.remember()
       await cluster.set(key, value)
       await cluster.barrier()
       await machineOf(node).flush()
     }
   })
-  const ops = damageRow(node.disk, { namespace: namespace.name, slot: triangle.world.watch.imageOf(node, namespace.name).slot, key }, damage, new Random(1))
-  const undo: StoreOp = { type: 'put', key: ops[0].key, value: node.disk.store.getNow(ops[0].key) as Uint8Array }
+  const right = forger.rightRows()
   node.damaged = true
-  change(triangle, node, ops)
-  return [undo]
-}
-
-function change (triangle: Triangle, node: SimNode, ops: StoreOp[]): void {
-  triangle.await('the row is changed', async () => { await node.disk.store.batch(ops, { sync: true }) })
+  triangle.await('the row is changed', async () => { await forger.store(forger.wrongRows(damage)) })
   machineOf(node).dropCache()
+  return async () => { await forger.store(right) }
 }
 
 /** Both branches write one key, so the tally and the revisions stay equal. */
@@ -80,7 +73,7 @@ function expectRepairs (triangle: Triangle, repairs: (node: SimNode) => number):
 describe.each(Object.entries(COMMANDS))('a store that %s', (_, [damage, command]) => {
   it.each(['leader', 'cutOff'] as const)('stops only its own member, within a second: %s', async role => {
     await inMacrotask(() => {
-      const triangle = new Triangle({ every })
+      const triangle = new Triangle()
       const node = triangle[role]
       strike(triangle, node, damage)
       const { cluster, member } = hostOf(node)
@@ -101,7 +94,7 @@ describe.each(Object.entries(COMMANDS))('a store that %s', (_, [damage, command]
 
 it.each([1, 2, 3, 4])('repairs each member that is wrong in turn, and no other, while the group is busy: seed %d', async seed => {
   await inMacrotask(() => {
-    const [triangle, random] = [new Triangle({ every }), new Random(seed)]
+    const [triangle, random] = [new Triangle(), new Random(seed)]
     const members = triangle.world.nodes.slice(0, 3)
     const struck: SimNode[] = []
     for (const node of random.shuffle([...members])) {
@@ -122,7 +115,7 @@ it.each([1, 2, 3, 4])('repairs each member that is wrong in turn, and no other, 
 
 describe('a row that is wrong during one transaction only, while the third member is down', () => {
   function disputed (role: 'leader' | 'cutOff', before?: (triangle: Triangle) => void): { triangle: Triangle, wrong: SimNode, pair: SimNode[] } {
-    const triangle = new Triangle({ every })
+    const triangle = new Triangle()
     const wrong = triangle[role]
     triangle.between.crash()
     before?.(triangle)
@@ -132,7 +125,7 @@ describe('a row that is wrong during one transaction only, while the third membe
     const stopObserving = machineOf(wrong).observe({
       changed: () => {
         stopObserving()
-        void wrong.disk.store.batch(undo, { sync: true })
+        void undo()
       }
     })
     run(triangle, async () => { await branch(triangle.cluster) })
@@ -201,7 +194,7 @@ describe('a row that is wrong during one transaction only, while the third membe
 
 it.each(['leader', 'cutOff'] as const)('a member whose scrub finds its damage lets the other one send a snapshot to the third: %s', async role => {
   await inMacrotask(() => {
-    const triangle = new Triangle({ every })
+    const triangle = new Triangle()
     const wrong = triangle[role]
     triangle.between.crash()
     compactLogs(triangle)
@@ -216,7 +209,7 @@ it.each(['leader', 'cutOff'] as const)('a member whose scrub finds its damage le
 describe('a lease id that a wrong leader has given out', () => {
   /** Returns a lease whose id is that of another one, on the healthy members. */
   function collision (): { triangle: Triangle, wrong: Awaited<ReturnType<Cluster['lease']>>, isRightKept: () => boolean } {
-    const triangle = new Triangle({ every })
+    const triangle = new Triangle()
     // A follower would answer from its own state, which is right.
     const cluster = triangle.client(triangle.leader, triangle.between)
     triangle.await('the client finds the leader', async () => await cluster.set('first', 'write'))

@@ -61,7 +61,7 @@ export function runMerge (seed: number, { faults = true }: { faults?: boolean } 
     const kind = KINDS[seed % KINDS.length]
     const plan = drawMergePlan(new Random(seed), kind)
     const every = Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every']
-    return merge(new World(seed, { plan: faults ? plan : { ...plan, every }, freeGroups: true, trace: line => { lines.push(line) } }), kind)
+    return merge(new World(seed, { plan: faults ? plan : { ...plan, every }, smallSegments: true, freeGroups: true, trace: line => { lines.push(line) } }), kind)
   } catch (error) {
     throw new SimulationError(`${(error as Error).message}\n\nseed ${seed}; to replay: npm run test:sim -- --suite merge --seed ${seed}\n\n${tailOf(lines, TAIL)}`, { cause: error })
   }
@@ -130,6 +130,7 @@ function merge (world: World, kind: Kind): SeedResult {
   world.await('every call is answered', MERGE_MS, async () => { while (open > 0) await world.sleep(20) })
   if (groups(members) === 1) checkWrites(world, members, acknowledged, late)
   else checkWritesApart(world, members, acknowledged)
+  world.checkSegments()
   world.close()
   return { simulatedMs: scheduler.now, acknowledged: acknowledged.length, reads: 0 }
 }

@@ -1,4 +1,5 @@
 import { Damage } from './damage.js'
+import { Flushes } from './flushes.js'
 import { Foreigner } from './foreigner.js'
 import { faultKinds } from './plan.js'
 import { StoreCorruptError } from '../../../src/errors.js'
@@ -17,6 +18,7 @@ const LOOK_MS = 0.2
 export class Nemesis {
   readonly foreigner: Foreigner
   readonly damage: Damage
+  readonly flushes: Flushes
   readonly counts = new Map<string, number>()
   /** Set after the clock of a process has stood still. The process then cannot tell how old its data is. */
   clocksStoodStill = false
@@ -37,6 +39,7 @@ export class Nemesis {
       lost: () => { this.losses++ },
       startLater: node => { this.startLater(node) }
     })
+    this.flushes = new Flushes(world, this.random, (kind, node) => { if (this.active) this.strike(kind, node) })
   }
 
   private get members (): SimNode[] { return this.world.nodes.filter(node => !node.isClient) }
@@ -114,13 +117,13 @@ export class Nemesis {
     })
   }
 
-  /** Causes one fault now. */
-  strike (kind: FaultKind): void {
+  /** Causes one fault now. By default, it hits any running member. */
+  strike (kind: FaultKind, victim?: SimNode): void {
     const { random, world } = this
     const { mesh } = world
     const up = this.members.filter(node => node.up)
     if (up.length === 0) return
-    const node = random.chance(0.5) ? this.leader() ?? random.pick(up) : random.pick(up)
+    const node = victim ?? (random.chance(0.5) ? this.leader() ?? random.pick(up) : random.pick(up))
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
     world.trace(`nemesis: ${kind} (${node.name})`)
     const outage = random.exponential(world.plan.outageMs)
@@ -163,6 +166,7 @@ export class Nemesis {
       case 'runningRow': this.damage.ofRunning(node); break
       case 'olderCopy': this.damage.olderCopy(node); break
       case 'verify': this.damage.verify(node); break
+      case 'flush': this.flushes.flush(node); break
       case 'remove': this.remove(node); break
       case 'removeUnheard': this.removeUnheard(); break
       case 'foreign': this.foreigner.speak(); break

@@ -2,6 +2,7 @@ import { programKinds } from './programs/index.js'
 import type { StepCosts } from './step-costs.js'
 import type { ProgramKind } from './programs/index.js'
 import type { Random } from '../random.js'
+import type { SegmentSizes } from '../../../src/storage/segments/segment-builder.js'
 import type { WriteMemoryLimits } from '../../../src/requests/protocol/write-memory.js'
 
 export interface DiskPlan { readonly writeMs: number, readonly syncMs: number }
@@ -76,6 +77,8 @@ export interface Plan {
   readonly tight?: boolean
   /** Default: steps take no time, so work never pauses. */
   readonly stepCosts?: StepCosts | undefined
+  /** Default: those of a real node, with which a short run has no files and hardly a fold. */
+  readonly segments?: SegmentSizes | undefined
   /** The budget of each node for recent writes. Default: that of a real node. */
   readonly writeMemory?: WriteMemoryLimits
 }
@@ -83,7 +86,7 @@ export interface Plan {
 export const faultKinds = [
   'crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'diskError', 'wipe', 'bitFlip', 'lostBlock', 'remove',
   'removeUnheard', 'transfer', 'clockJump', 'snapshot', 'foreign',
-  'stoppedRow', 'runningRow', 'olderCopy', 'verify', 'vote', 'comeback'
+  'stoppedRow', 'runningRow', 'olderCopy', 'verify', 'vote', 'comeback', 'flush'
 ] as const
 export type FaultKind = typeof faultKinds[number]
 
@@ -144,6 +147,7 @@ export function drawPlan (random: Random): Plan {
       foreign: every(0.2, 50, 300),
       vote: Infinity,
       comeback: Infinity,
+      flush: Infinity,
       ...NO_DAMAGE
     },
     programs: [],
@@ -157,6 +161,20 @@ export function withDamage (plan: Plan, random: Random): Plan {
   if (plan.meetAfterMs !== undefined || !random.chance(0.3)) return plan
   const kind = random.pick(['stoppedRow', 'stoppedRow', 'runningRow', 'runningRow', 'olderCopy'] as const)
   return { ...plan, every: { ...plan.every, [kind]: random.int(50, 200), verify: random.chance(0.6) ? random.int(100, 600) : Infinity } }
+}
+
+/** Draws sizes with which a few rows fill pages and segments, for a share of the seeds. It has its own random generator, too. */
+export function drawSegments (random: Random): SegmentSizes | undefined {
+  if (random.chance(0.6)) return undefined
+  const pageBytes = random.pick([48, 96, 160])
+  const segmentBytes = pageBytes * random.pick([2, 5])
+  // A sealed segment is about 100 bytes larger than its rows.
+  return { pageBytes, segmentBytes, fileBytes: random.pick([0, 0, segmentBytes / 2 + 100, segmentBytes + 100]) }
+}
+
+/** Adds frequent flushes and folds to a plan with small segments. */
+export function withFlushes (plan: Plan, random: Random): Plan {
+  return plan.segments === undefined ? plan : { ...plan, every: { ...plan.every, flush: random.int(20, 70) } }
 }
 
 /** Adds an operator who gives votes to learners, so that groups have even numbers of voters. It has its own random generator, too. */

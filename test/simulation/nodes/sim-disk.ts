@@ -1,18 +1,25 @@
+import { withFlippedBit } from './damaged-segments.js'
 import { drain } from './drain.js'
 import { loseBlock } from './lost-block.js'
 import { byteString } from '../../../src/base/bytes.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
+import { SegmentStore } from '../../../src/storage/segments/segment-store.js'
 import type { Life } from './life.js'
 import type { Loss } from './lost-block.js'
-import type { DiskPlan } from './plan.js'
+import type { Plan } from './plan.js'
+import type { Slot } from './stored-segments.js'
 import type { Random } from '../random.js'
 import type { ByteRange } from '../../../src/base/bytes.js'
-import type { MemoryStoreOptions, OrderedStore, RecordedBatch, StoreOp, StoreSnapshot } from '../../../src/storage/index.js'
+import type { MemoryStoreOptions, OrderedStore, RecordedBatch, Runs, SlotRows, StoreOp, StoreSnapshot } from '../../../src/storage/index.js'
+import type { SegmentPath } from '../../../src/storage/segments/segment-files.js'
 
 export type StoredRow = [key: Uint8Array, value: Uint8Array]
+export interface DiskCopy { readonly rows: readonly StoredRow[], readonly files: ReadonlyMap<SegmentPath, Uint8Array> }
 
 const EVERYTHING = { gte: Uint8Array.of(0), lt: Uint8Array.of(255) }
 const GROUPS = { gte: Buffer.from('g'), lt: Buffer.from('h') }
+/** A store in memory has one queue for files and batches. With the time of a whole sync, many small files would hold up the log for long. */
+const FILE_SYNC_PART = 1 / 4
 
 export interface DiskWatcher {
   /** Called when a write has returned. A crash may still lose the batch if it was not synced. */
@@ -24,13 +31,16 @@ export class SimDisk {
   store: MemoryOrderedStore
   /** Until this time, writes are delayed. */
   stalledUntil = 0
-  /** Rows of state machines that were replaced or deleted. Only a disk that remembers has them. */
+  /** Entries of state machines that were replaced or deleted. Only a disk that remembers has them. */
   readonly overwritten: StoredRow[] = []
   /** The views of the store that the current process has not closed. */
   readonly openViews = new Set<StoreSnapshot>()
   /** Called when a write begins. It can still stall that write, or make it fail. */
   onWrite: ((batch: RecordedBatch) => void) | undefined
   private life: Life | undefined
+  /** The rows that the current process has opened. */
+  private opened: SlotRows[] = []
+  private readonly everOpened = new Map<string, Slot>()
   /** All batches that were written and not lost, in order. */
   private written: RecordedBatch[] = []
   private failNext: Error | undefined
@@ -39,9 +49,12 @@ export class SimDisk {
   /** Ends the current write, successfully or not. */
   private finishNow: (() => void) | undefined
 
-  constructor (private readonly random: Random, private readonly now: () => number, private readonly plan: DiskPlan, private readonly remembers: boolean, private readonly watcher: DiskWatcher) {
+  constructor (private readonly random: Random, private readonly now: () => number, private readonly plan: Pick<Plan, 'disk' | 'segments'>, private readonly remembers: boolean, private readonly watcher: DiskWatcher) {
     this.store = this.fresh()
   }
+
+  /** The slots whose rows any process has opened. */
+  get slots (): Iterable<Slot> { return this.everOpened.values() }
 
   open (life: Life): OrderedStore {
     this.life = life
@@ -52,7 +65,21 @@ export class SimDisk {
       openViews.add(view)
       return { range: range => view.range(range), close: async () => { openViews.delete(view); await view.close() } }
     }
+    this.opened = []
+    store.segments.open = async parts => {
+      const { namespace, slot } = parts
+      this.everOpened.set(`${slot} ${namespace}`, { namespace, slot })
+      const rows = await SegmentStore.prototype.open.call(store.segments, parts)
+      this.opened = [...this.opened.filter(other => other !== rows && other.users > 0), rows]
+      return rows
+    }
     return store
+  }
+
+  /** Returns the rows that the running key-value machine of a namespace uses. */
+  runsOf (namespace: string): Runs | undefined {
+    // A generation that a snapshot has replaced keeps its owner until it is deleted.
+    return this.opened.filter(({ parts }) => parts.namespace === namespace).flatMap(({ all }) => [...all]).findLast(({ owner }) => owner !== undefined)
   }
 
   stall (ms: number): void { this.stalledUntil = Math.max(this.stalledUntil, this.now() + ms) }
@@ -65,7 +92,7 @@ export class SimDisk {
 
   failNextWrite (): void { this.failNext = new Error('EIO: i/o error, write') }
 
-  /** Simulates a crash. The current batch may be on disk or not, and any part of the unsynced batches survives. */
+  /** Simulates a crash. The current batch may be on disk or not, and any part of the unsynced batches and files survives. */
   crash (keepAll = false): void {
     this.failNext = undefined
     if (this.inFlight !== undefined && (keepAll || this.random.chance(0.5))) {
@@ -73,9 +100,15 @@ export class SimDisk {
       drain()
     }
     this.inFlight = this.finishNow = undefined
-    const { unsynced } = this.store
+    const { unsynced, files: { contents: before } } = this.store
     const kept = keepAll ? unsynced : this.random.int(0, unsynced)
     this.store = this.store.crash(kept)
+    const { files } = this.store
+    // A file system keeps no order among new names and deletions, or between these and the batches.
+    for (const path of new Set([...before.keys(), ...files.contents.keys()])) {
+      const bytes = before.get(path)
+      if (bytes !== files.contents.get(path) && (keepAll || this.random.chance(0.5))) files.land({ path, bytes })
+    }
     if (this.remembers) this.written.length -= unsynced - kept
     this.stalledUntil = 0
   }
@@ -88,20 +121,26 @@ export class SimDisk {
 
   /** Removes a block from a store that is not open. */
   loseBlock (namespaces: readonly string[]): Loss | undefined {
-    const loss = loseBlock(this.written, namespaces, this.random)
+    const loss = loseBlock(this.written.filter(({ files }) => files === undefined), namespaces, this.random)
     if (loss === undefined) return undefined
     this.written = [...loss.kept]
+    const { files } = this.store
     this.store = MemoryOrderedStore.replay(this.written, this.storeOptions)
+    this.store.files.takeOver(files, true)
     return loss
   }
 
-  /** Flips one bit in a value of a group. The store must not be open. */
+  /** Flips one bit in a value or a file of a group. The store must not be open. */
   flipBit (): boolean {
-    const filled = this.rows(GROUPS).filter(([, value]) => value.length > 0)
+    const { random, store: { files } } = this
+    const filled = [...this.rows(GROUPS), ...files.contents].filter(([, value]) => value.length > 0)
     if (filled.length === 0) return false
-    const [key, value] = this.random.pick(filled)
-    value[this.random.int(0, value.length - 1)] ^= 1 << this.random.int(0, 7)
-    this.alter([{ type: 'put', key, value }])
+    const [key, intact] = random.pick(filled)
+    const value = withFlippedBit(intact, 0, random)
+    if (typeof key === 'string') {
+      files.land({ path: key, bytes: value })
+      files.syncAll()
+    } else this.alter([{ type: 'put', key, value }])
     return true
   }
 
@@ -129,14 +168,19 @@ export class SimDisk {
     return outcome()
   }
 
-  /** Replaces all rows of a store that is not open. */
-  replace (rows: readonly StoredRow[]): void {
+  /** Do not call it from a promise reaction. */
+  copy (): DiskCopy { return { rows: this.rows(), files: new Map(this.store.files.contents) } }
+
+  /** Replaces all rows and files of a store that is not open. */
+  replace ({ rows, files }: DiskCopy): void {
     this.wipe()
     this.alter(rows.map(([key, value]) => ({ type: 'put', key, value })))
+    for (const [path, bytes] of files) this.store.files.land({ path, bytes })
+    this.store.files.syncAll()
   }
 
   private get storeOptions (): MemoryStoreOptions {
-    return { beforeWrite: async batch => { await this.write(batch) } }
+    return { segmentSizes: this.plan.segments, beforeWrite: async batch => { await this.write(batch) } }
   }
 
   private land (batch: RecordedBatch): void {
@@ -155,7 +199,7 @@ export class SimDisk {
   }
 
   private async write (batch: RecordedBatch): Promise<void> {
-    const { life, plan, random } = this
+    const { life, plan: { disk: { writeMs, syncMs } }, random } = this
     if (life === undefined) {
       this.land(batch)
       return
@@ -164,7 +208,7 @@ export class SimDisk {
     const failure = this.failNext
     this.failNext = undefined
     const stall = Math.max(0, this.stalledUntil - this.now())
-    const took = batch.sync ? plan.writeMs + random.exponential(plan.syncMs) : plan.writeMs
+    const took = batch.sync || batch.files !== undefined ? writeMs + random.exponential(batch.sync ? syncMs : syncMs * FILE_SYNC_PART) : writeMs
     await new Promise<void>((resolve, reject) => {
       let over = false
       const finish = (): void => {

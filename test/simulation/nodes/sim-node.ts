@@ -76,7 +76,7 @@ export class SimNode {
     this.peer = this.identity.peerId.toString()
     this.machine = index
     const remembers = (['lostBlock', 'stoppedRow', 'runningRow'] as const).some(kind => world.plan.every[kind] !== Infinity)
-    this.disk = new SimDisk(world.random.fork(), () => world.scheduler.now, world.plan.disk, remembers, { landed: batch => { world.landed(this, batch) } })
+    this.disk = new SimDisk(world.random.fork(), () => world.scheduler.now, world.plan, remembers, { landed: batch => { world.landed(this, batch) } })
     this.network = world.makeNetwork(this)
     this.components = new SimComponents(world, this, this.identity)
   }

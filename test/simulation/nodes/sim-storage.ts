@@ -12,7 +12,7 @@ export const FREE = { ok: 20 * RESERVE, short: RESERVE / 2, full: RESERVE / 8 }
 /** Time that a place of backups takes to store a file, in ms. */
 const WRITE_MS = 20
 
-/** A simulated store has no files, so only its logs can shrink. The story decides how much space is free. */
+/** A simulated store has no journal and no tables, so only its logs and segments can shrink. The story decides how much space is free. */
 const NO_FILES: Omit<DataDisk['store'], 'segments'> = {
   failure: undefined,
   journalUsage: { fileBytes: 0, liveBytes: 0, writtenBytes: 0 },

@@ -2,12 +2,14 @@ import { drain } from './drain.js'
 import { Mesh } from './mesh.js'
 import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
-import { drawPlan, drawPrograms, withClockAhead, withComebacks, withDamage, withLateAcks, withOlderNodes, withVotes } from './plan.js'
+import { drawPlan, drawPrograms, drawSegments, withClockAhead, withComebacks, withDamage, withFlushes, withLateAcks, withOlderNodes, withVotes } from './plan.js'
 import { programsOf } from './programs/index.js'
 import { SimNetwork } from './sim-network.js'
 import { SimNode } from './sim-node.js'
+import { leftoverOf } from './stored-segments.js'
 import { Upgrades } from './upgrades.js'
 import { commandSetOf } from '../../../src/base/command-set.js'
+import { STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
 import { serve } from '../../../src/requests/member/command-handlers.js'
 import { judge } from './verdict.js'
 import { Watch } from './watch.js'
@@ -29,6 +31,8 @@ export interface RunOptions {
   readonly plan?: Partial<Plan>
   /** Whether some nodes begin with an older version. Default: in a share of the seeds, unless `plan` is given. */
   readonly mixed?: boolean
+  /** Whether a share of the seeds has small segments. Default: true, unless `plan` is given. */
+  readonly smallSegments?: boolean
   readonly trace?: (line: string) => void
   /** Additional oracles for this run. */
   readonly oracles?: (world: OracleWorld) => NodeOracle[]
@@ -69,6 +73,7 @@ const ACKS_SEED = 0x0ffe25
 const COMEBACK_SEED = 0xc03eb
 const CLOCK_SEED = 0xc10c4
 const STEPS_SEED = 0x57e95
+const SEGMENTS_SEED = 0x5e93e
 const MIXED_SHARE = 0.2
 /** Time limit for the leaders to learn that all members are new, in ms. It is shorter than the longest timeout of a request. */
 const TELLING_MS = 2_000
@@ -101,9 +106,11 @@ export class World {
   constructor (readonly seed: number, protected readonly options: RunOptions = {}) {
     this.random = new Random(seed)
     const drawn = withVotes(withDamage(drawPlan(this.random), new Random(seed ^ DAMAGE_SEED)), new Random(seed ^ VOTES_SEED))
-    const whole = { ...drawn, programs: drawPrograms(new Random(~seed)), stepCosts: drawStepCosts(new Random(seed ^ STEPS_SEED)) }
+    const sizes = new Random(seed ^ SEGMENTS_SEED)
+    const segments = options.smallSegments ?? options.plan === undefined ? drawSegments(sizes) : undefined
+    const whole = { ...drawn, segments, programs: drawPrograms(new Random(~seed)), stepCosts: drawStepCosts(new Random(seed ^ STEPS_SEED)) }
     const plan = options.plan === undefined
-      ? withLateAcks(withComebacks(whole, new Random(seed ^ COMEBACK_SEED)), new Random(seed ^ ACKS_SEED))
+      ? withFlushes(withLateAcks(withComebacks(whole, new Random(seed ^ COMEBACK_SEED)), new Random(seed ^ ACKS_SEED)), sizes)
       : { ...whole, ...options.plan }
     const versions = new Random(seed ^ OLDER_SEED)
     const isDrawn = versions.chance(MIXED_SHARE) && options.plan === undefined
@@ -209,6 +216,7 @@ export class World {
     judge(this)
     this.check()
     const { installed, elections } = this.count()
+    this.checkSegments()
     this.close()
     const { acknowledged, reads, unknown } = this.workload
     return { simulatedMs: this.scheduler.now, acknowledged, reads, unknown, events: this.events, faults: this.nemesis.counts, underFaults, installed, elections }
@@ -301,6 +309,18 @@ export class World {
   protected count (): { installed: number, elections: number } {
     const stats = this.nodes.flatMap(node => [...node.hosts.values()].flatMap(({ group }) => group === undefined ? [] : [group.stats()]))
     return { installed: stats.reduce((sum, { snapshotsInstalled }) => sum + snapshotsInstalled, 0), elections: stats.reduce((sum, { elections }) => sum + elections, 0) }
+  }
+
+  /** Waits until no running node has a segment that its records do not list. Damage may leave some until the next start. */
+  checkSegments (): void {
+    const giveUpAt = this.scheduler.now + STREAM_IDLE_MS + RECOVERY_MS
+    const leftOn = ({ up, damaged, disk }: SimNode): string | undefined => up && !damaged && disk.store.failure === undefined ? leftoverOf(disk) : undefined
+    for (const node of this.nodes) {
+      for (let left = leftOn(node), ms = 10; left !== undefined; left = leftOn(node), ms *= 1.5) {
+        if (this.scheduler.now > giveUpAt) throw new Violation('no segment is left over', `${node.name} has ${left}`)
+        this.pass(ms)
+      }
+    }
   }
 
   close (): void {

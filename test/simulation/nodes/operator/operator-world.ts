@@ -47,7 +47,7 @@ export class OperatorWorld extends World {
   private names = 0
 
   constructor (seed: number, readonly story: OperatorPlan, options: RunOptions) {
-    super(seed, { ...options, plan: { ...planOf({ nodes: NODES, namespaces: 2 }), clients: CLIENTS, tight: false }, freeGroups: true, repeatsValues: true })
+    super(seed, { ...options, plan: { ...planOf({ nodes: NODES, namespaces: 2 }), clients: CLIENTS, tight: false }, smallSegments: true, freeGroups: true, repeatsValues: true })
     for (const node of this.nodes) node.wanted.clear()
     if (story.clocksDiffer) for (const node of this.nodes) node.wallOffset = this.random.int(-3_600_000, 3_600_000)
     this.every(LOOK_MS, () => { this.look() })

@@ -52,6 +52,7 @@ export class Operator {
     }
     world.dismiss(world.crews)
     world.watch.finished()
+    world.checkSegments()
     world.close()
     return { simulatedMs: world.scheduler.now, acknowledged: world.history.acknowledged, reads: 0 }
   }

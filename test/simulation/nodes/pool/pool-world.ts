@@ -3,6 +3,7 @@ import { simulatedPorts } from './ports.js'
 import { planOf } from '../everyday/setting.js'
 import { namespaceOf } from '../image.js'
 import { Violation } from '../oracle.js'
+import { hasFiles } from '../stored-segments.js'
 import { World } from '../world.js'
 import { byteString } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
@@ -54,7 +55,7 @@ export class PoolWorld extends World {
   constructor (seed: number, private readonly setting: PoolSetting, options: RunOptions = {}) {
     const calm = planOf({ nodes: setting.nodes })
     const namespaces = [POOL, ...NAMES.map(name => `${POOL}/${name}`)].map(name => ({ ...calm.namespaces[0], name, group: name, founders: [] }))
-    super(seed, { ...options, freeGroups: true, repeatsValues: true, plan: { ...calm, clients: 0, meetAfterMs: undefined, namespaces, ...setting.plan } })
+    super(seed, { ...options, smallSegments: true, freeGroups: true, repeatsValues: true, plan: { ...calm, clients: 0, meetAfterMs: undefined, namespaces, ...setting.plan } })
   }
 
   override landed (node: SimNode, batch: RecordedBatch): void {
@@ -231,6 +232,7 @@ export class PoolWorld extends World {
         if (host?.clusterId !== clusterId || host?.leader === undefined || String(members) !== String([...nodes].sort())) return `${node.name} is no voter of the wished group of ${name}`
       } else if (host !== undefined || leaving.includes(node.peer)) return `${node.name} has not given up ${name}`
       else if (node.disk.rows().some(([key]) => namespaceOf(key) === namespace || byteString(key).endsWith(` hosted/${name}`))) return `${node.name} has data of ${name}`
+      else if (hasFiles(node.disk, namespace)) return `${node.name} has files of ${name}`
     }
     return undefined
   }

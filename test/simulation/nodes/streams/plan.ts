@@ -37,6 +37,8 @@ export function drawStreamsPlan (random: Random): Plan {
     network: { ...base.network, meanMs: random.pick([0.3, 1, 5]), loss: 0 },
     meetAfterMs: undefined,
     every: Object.fromEntries(faultKinds.map(kind => [kind, UNAIMED.includes(kind) ? 2 * base.every[kind] : Infinity])) as Plan['every'],
-    older: []
+    older: [],
+    // The small rows then fill several segments, and each large one has its own.
+    segments: random.chance(0.7) ? { pageBytes: 1_024, segmentBytes: 16 << 10, fileBytes: random.pick([0, 1_024]) } : undefined
   }
 }

@@ -1,11 +1,10 @@
 import { NEEDED_SETS } from '../../../../src/base/command-set.js'
 import { STREAM_IDLE_MS } from '../../../../src/engine/snapshots/outgoing-stream.js'
-import { KvTables } from '../../../../src/kv/store/kv-tables.js'
-import { plainVault } from '../../../../src/storage/index.js'
 import { AimedFaults } from './aimed-faults.js'
 import { drawStreamsPlan, firstAim, isStored, NAME } from './plan.js'
 import { WindowedNetwork } from './windowed-network.js'
 import { explained } from '../explained.js'
+import { leftoverOf } from '../stored-segments.js'
 import { judge } from '../verdict.js'
 import { World } from '../world.js'
 import { Random } from '../../random.js'
@@ -64,6 +63,7 @@ export class StreamsWorld extends World {
     this.until('every member opens after a power cut', LIMIT_MS, () => this.formed())
     judge(this)
     this.check()
+    this.checkSegments()
     this.close()
     return { simulatedMs: this.scheduler.now, acknowledged: workload.acknowledged, reads: workload.reads }
   }
@@ -121,11 +121,8 @@ export class StreamsWorld extends World {
   }
 
   private leftoversOf (node: SimNode): string | undefined {
-    const { store, openViews } = node.disk
-    if (openViews.size > 0) return `${openViews.size} open views`
-    const tables = new KvTables({ store, namespace: NAME, slot: this.watch.imageOf(node, NAME).slot, log: undefined, vault: plainVault }, 1)
-    const generations = this.await('the disk can be read', LIMIT_MS, async () => await tables.storedGenerations())
-    return generations.length > 1 ? `rows of the generations ${generations.join(', ')}` : undefined
+    const { openViews } = node.disk
+    return openViews.size > 0 ? `${openViews.size} open views` : leftoverOf(node.disk)
   }
 }
 
