@@ -59,7 +59,7 @@ export class QueueOrder extends NodeOracle {
     }
     this.checkPendingIds(step, before, after, at)
     this.checkTakes(replay, command, before, after, at)
-    this.checkPushes(step, after, this.checkKeys(replay, before, after, at), at)
+    this.checkPushes(replay, step, after, this.checkKeys(replay, before, after, at), at)
   }
 
   /** Returns the items that have another one with their key before them. */
@@ -129,7 +129,7 @@ export class QueueOrder extends NodeOracle {
     }
   }
 
-  private checkPushes ({ command, result }: Step, after: Items, blocked: ReadonlySet<number>, at: string): void {
+  private checkPushes (replay: LogReplay, { command, result }: Step, after: Items, blocked: ReadonlySet<number>, at: string): void {
     const check = (sequence: number, { priority, delay, at: date }: { priority: number, delay: number, at?: number }): void => {
       const item = after.get(sequence)
       if (item?.table !== (delay > 0 || date !== undefined || blocked.has(sequence) ? 'delayed' : 'ready') || item.priority !== priority) {
@@ -139,9 +139,17 @@ export class QueueOrder extends NodeOracle {
     if (!result.ok) return
     if (command?.type === 'queue-push' && result.type === 'pushed' && result.fresh) check(result.sequence, { priority: 0, delay: 0 })
     if (command?.type !== 'txn' || result.type !== 'txn') return
-    for (const [i, operation] of (result.succeeded ? command.then : command.else).entries()) {
+    const operations = result.succeeded ? command.then : command.else
+    for (const [i, operation] of operations.entries()) {
       const done = result.results[i]
-      if (operation.type === 'push' && done.type === 'push' && done.fresh) check(done.sequence, operation)
+      if (operation.type === 'push' && done.type === 'push' && done.fresh) {
+        // A later push with the same pending id makes the item as urgent as it is itself.
+        const { pendingId } = operation
+        const later = pendingId === undefined || !hasSet(replay, NEEDED_SETS.urgentPushes) ? [] : operations.slice(i + 1)
+        const pushes = [operation, ...later.filter(other => other.type === 'push').filter(other => nameOf(other.pendingId) === nameOf(pendingId))]
+        const soonest = pushes.find(({ delay, at }) => delay === 0 && at === undefined) ?? operation
+        check(done.sequence, { ...soonest, priority: Math.max(...pushes.map(({ priority }) => priority)) })
+      }
       if (operation.type === 'push' && done.type === 'push' && done.fresh && after.get(done.sequence)?.key !== nameOf(operation.key)) this.fail(`item ${done.sequence} lacks the key of its push ${at}`)
       if (operation.type === 'ack' && after.has(operation.sequence)) this.fail(`item ${operation.sequence} is acknowledged and still there ${at}`)
     }
