@@ -13,8 +13,8 @@ export const damage: readonly Mutant[] = [
     {
       name: 'scrub-trusts-checksums',
       bug: 'A scrub checks each row that it finds, and overlooks a missing or outdated one',
-      find: 'const tally = this.#isTallied ? this.#tally.value : undefined',
-      replace: 'const tally = undefined',
+      find: 'compacted, lastChange, tally })',
+      replace: 'compacted, lastChange, tally: undefined })',
       caughtBy: 'test/simulation/nodes/damage.test.ts'
     }
   ]),

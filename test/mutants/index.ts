@@ -9,6 +9,7 @@ import { reads } from './reads.js'
 import { recipes } from './recipes.js'
 import { repeats } from './repeats.js'
 import { replication } from './replication.js'
+import { segments } from './segments.js'
 import { snapshots } from './snapshots.js'
 
 /** All bugs by area, in the order of the table in README.md. */
@@ -21,6 +22,7 @@ export const areas: ReadonlyArray<{ readonly title: string, readonly mutants: re
   { title: 'Offers', mutants: offers },
   { title: 'Engine', mutants: engine },
   { title: 'Storage and state machine', mutants: storage },
+  { title: 'Segments', mutants: segments },
   { title: 'Damage', mutants: damage },
   { title: 'On top of the log', mutants: recipes },
   { title: 'Clients', mutants: clients },

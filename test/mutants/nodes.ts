@@ -249,50 +249,11 @@ export const storage = [
       caughtBy: 'test/kv/kv-machine.test.ts'
     }
   ]),
-  ...inFile('src/kv/rows/stored-bounds.ts', [
-    {
-      name: 'bound-misses-write-during-lookup',
-      bug: 'A row that is stored during the lookup of a bound counts as absent',
-      find: 'greater(series.stored, key ===',
-      replace: 'greater(\'\', key ===',
-      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
-    },
-    {
-      name: 'last-stored-row-counts-as-absent',
-      bug: 'The last stored row of a queue counts as absent',
-      find: 'name > bound',
-      replace: 'name >= bound',
-      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
-    }
-  ]),
-  ...inFile('src/kv/rows/stored-filter.ts', [
-    {
-      name: 'filter-answers-during-scan',
-      bug: 'A row that the scan for the filter has not reached counts as absent',
-      find: ' && this.#isComplete && ',
-      replace: ' && ',
-      caughtBy: 'test/kv/rows/stored-filter.test.ts'
-    }
-  ]),
   ...inFile('src/kv/kv-machine.ts', [
-    {
-      name: 'bound-stays-after-write',
-      bug: 'A write does not raise the bounds, so its rows count as absent',
-      find: 'this.#bounds.stored(name, table)',
-      replace: 'undefined',
-      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
-    },
-    {
-      name: 'bound-outlives-restore',
-      bug: 'The bounds of the old state hide rows of a snapshot',
-      find: 'this.#bounds.clear()\n        this.#applied',
-      replace: 'this.#applied',
-      caughtBy: 'test/kv/rows/stored-bounds.test.ts'
-    },
     {
       name: 'deletion-dropped-although-stored',
       bug: 'A deletion is dropped although the store has an older value of its key, so the key returns',
-      find: ' && this.#storedCell(name, cell.table, cell.key) === undefined',
+      find: ' && this.#tables.cell(cell.table, cell.key) === undefined',
       replace: '',
       caughtBy: 'test/kv/kv-machine.test.ts'
     },
