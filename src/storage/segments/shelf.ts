@@ -92,9 +92,12 @@ export class Shelf implements SegmentSource {
   /** Returns a segment that a record lists. Pass it to {@link hold} next. */
   stored (facts: SegmentFacts): Segment { return new Segment(facts, this) }
 
-  /** @throws StoreCorruptError if a file is missing */
+  /** @throws StoreCorruptError if a segment is missing, as after the loss of a later record */
   open (segments: readonly Segment[]): void {
-    for (const { facts } of segments) if (facts.isFile && !this.shared.files.open(this.#pathOf(facts))) throw this.#missing(facts)
+    for (const { facts } of segments) {
+      const exists = facts.isFile ? this.shared.files.open(this.#pathOf(facts)) : this.slot.store.getNow(this.#keyOf(facts, facts.pages))
+      if (!exists) throw this.#missing(facts)
+    }
   }
 
   /** Returns a new segment, which the caller holds. It is durable after {@link write}, {@link sync} and a synced batch, in this order. */
