@@ -63,7 +63,9 @@ export async function markOldRows (
   }
   const needed = GROWTH * bytes + Math.min(bytes, WORKING_BYTES)
   if (freeBytes >= needed) return marks
-  throw new DiskFullError(`The data directory ${path} needs ${mebibytes(needed)} of free space for the migration of its rows, and its ` +
+  // An operator frees as much as the error names.
+  const roundedUp = mebibytes(Math.ceil(needed / 2 ** 20) * 2 ** 20)
+  throw new DiskFullError(`The data directory ${path} needs ${roundedUp} of free space for the migration of its rows, and its ` +
     `disk has ${mebibytes(freeBytes)}. Nothing was changed: free space or enlarge the disk, or run the earlier version again`)
 }
 
