@@ -1,9 +1,10 @@
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createNode, EncryptionKeyError, generateEncryptionKey, KeyRing } from '../../src/index.js'
 import { JournaledStore } from '../../src/storage/node/journaled-store.js'
+import { filesOf } from '../../test/storage/support.js'
 import type { Cluster, JoinOptions } from '../../src/index.js'
 
 const NS = '/raft/at-rest'
@@ -34,8 +35,7 @@ const needsOnly = async (cluster: Cluster, key: string): Promise<void> => {
 
 /** Returns the files that contain the text. */
 async function filesWith (words: string): Promise<string[]> {
-  const found = await Promise.all((await readdir(directory)).map(async name => (await readFile(join(directory, name))).includes(words) ? [name] : []))
-  return found.flat()
+  return (await filesOf(directory)).filter(([, bytes]) => bytes.includes(words)).map(([name]) => name)
 }
 
 describe('a node with encryption at rest', () => {

@@ -150,6 +150,7 @@ export const SLOW = [
   'integration/storage/recovery.test.ts',
   'integration/storage/s3-refusals.test.ts',
   'integration/storage/scheduled-backups.test.ts',
+  'integration/storage/sealed-names.test.ts',
   'integration/storage/set-aside-backup.test.ts',
   'integration/storage/stored-data.test.ts',
   'integration/storage/stored-release-0.7.test.ts',

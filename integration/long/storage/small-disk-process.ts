@@ -18,6 +18,8 @@ const steps = {
   async join (namespace: string, mode: 'force' | 'join', key?: string) {
     clusters.set(namespace, await node.join(namespace, { bootstrap: { mode }, ...keyed(key) }))
   },
+  async compact () { await node.compact() },
+  async stop () { await node.stop() },
   async set (namespace: string) { await clusters.get(namespace)?.set('key', 'value') },
   /** Writes until `refusals` is called. */
   async keepWriting (namespace: string) {

@@ -1,17 +1,12 @@
-import { execFile, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { statfsSync } from 'node:fs'
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { NEEDED_SETS } from '../../../src/base/command-set.js'
 import { ActiveGroup } from '../../../src/engine/group/active-group.js'
 import { SnapshotSendQueue } from '../../../src/engine/snapshots/snapshot-send-queue.js'
-import { programPath } from '../../../test/support/program.js'
 import { LocalNodes } from '../../support/local-nodes.js'
-import type { Steps } from './small-disk-process.js'
+import { canMount, startSmallDisk } from './small-disk.js'
 
 const MIB = 1 << 20
 const DISK = 320 * MIB
@@ -22,19 +17,18 @@ const ENOUGH = 136 * MIB
 /** Free space of which a large state takes more than half. */
 const TIGHT = 190 * MIB
 const wait = { timeout: 120_000, interval: 100 }
-const UNSHARE = ['--user', '--map-root-user', '--mount', '--']
-const canMount = await promisify(execFile)('unshare', [...UNSHARE, 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).then(() => true, () => false)
 const KEY = randomBytes(32).toString('hex')
 
 /** JSON that both kinds of compression shrink to less than a tenth. */
 const json = (): string => JSON.stringify(Array<object>(1_000).fill({ id: randomBytes(4).toString('hex'), state: 'paid', total: 12345 }))
-/** JSON that shrinks as well in a snapshot, but not in the blocks of LevelDB, which hold one such value. */
-const BLOCK = JSON.stringify({ picture: randomBytes(3_600).toString('base64') })
+/** A value that shrinks as well in a snapshot, but not in the pages of a segment, which hold one such value. */
+const PAGE = randomBytes(9_000)
+const random = (): Uint8Array => randomBytes(50_000)
 
 const STATES = {
-  'large and sealed': { bytes: 110 * MIB, key: KEY, value: json },
-  'large and plain in small values': { bytes: 110 * MIB, key: undefined, value: () => BLOCK },
-  'small and sealed': { bytes: 25 * MIB, key: KEY, value: json },
+  'large and sealed': { bytes: 110 * MIB, key: KEY, value: random },
+  'large and plain in small values': { bytes: 110 * MIB, key: undefined, value: () => PAGE },
+  'small and sealed': { bytes: 25 * MIB, key: KEY, value: random },
   'large and plain': { bytes: 110 * MIB, key: undefined, value: json }
 }
 type State = keyof typeof STATES
@@ -70,37 +64,8 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
 
   /** Starts a process with a file system of its own. */
   async function startSmall (free = FREE, size = DISK) {
-    const mount = join(nodes.directory, `disk-${count++}`)
-    await mkdir(mount)
-    const program = [process.execPath, programPath('integration/long/storage/small-disk-process.js'), join(mount, 'data')]
-    const script = `mount -t tmpfs -o size=${size} tmpfs "$0" && exec "$@"`
-    const child = spawn('unshare', [...UNSHARE, 'sh', '-c', script, mount, ...program], {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'], serialization: 'advanced'
-    })
-    let timer: NodeJS.Timeout | undefined = undefined
-    onTestFinished(() => {
-      clearInterval(timer)
-      child.kill('SIGKILL')
-    })
-    await once(child, 'message')
-    const disk = `/proc/${child.pid}/root${mount}`
-    await writeFile(join(disk, 'ballast'), Buffer.alloc(size - free))
-    const small = {
-      /** The least free space that was seen. */
-      least: Infinity,
-      free: (): number => {
-        const { bavail, bsize } = statfsSync(disk)
-        return bavail * bsize
-      },
-      enlarge: async () => { await rm(join(disk, 'ballast')) },
-      do: async <Step extends keyof Steps>(...message: [Step, ...Parameters<Steps[Step]>]): Promise<unknown> => {
-        child.send(message)
-        const [{ value, error }] = await once(child, 'message') as [{ value?: unknown, error?: string }]
-        if (error !== undefined) throw new Error(error)
-        return value
-      }
-    }
-    timer = setInterval(() => { small.least = Math.min(small.least, small.free()) }, 5)
+    const small = await startSmallDisk(join(nodes.directory, `disk-${count++}`), size)
+    await small.leave(free)
     return small
   }
 
