@@ -52,4 +52,12 @@ describe.skipIf(missing !== undefined)(`a full disk${missing === undefined ? '' 
   it('loses no write that is acknowledged after a failed write of raftmesh', async () => {
     await expectKept(await acknowledgedAfter(async () => { await child.call('write', { key: 'y/does not fit' }) }))
   })
+
+  it('keeps the rows as they were after a segment file was written in part', async () => {
+    await child.call('writeRound', null)
+    await expectKept(await acknowledgedAfter(async () => { await child.call('writeRound', null) }))
+    expect(await child.call('checkedRounds', null)).toBe(1)
+    await child.call('writeRound', null)
+    expect(await child.call('checkedRounds', null)).toBe(2)
+  })
 })

@@ -6,6 +6,7 @@ import { Level } from 'level'
 import { openNodeStore } from '../../src/index.js'
 import { collectGarbage } from '../../test/support/collect-garbage.js'
 import { serve } from '../../test/support/rpc.js'
+import { checkedRounds, writeRound } from '../storage/random-rows.js'
 import type { NodeStore } from '../../src/index.js'
 
 export interface StoreMethods {
@@ -21,6 +22,9 @@ export interface StoreMethods {
   /** Writes like raftmesh, with a sync, so the data must survive a crash after this resolves. */
   write: (args: { key: string }) => Promise<void>
   has: (args: { key: string }) => Promise<boolean>
+  /** Writes a segment file. */
+  writeRound: () => Promise<void>
+  checkedRounds: () => Promise<number>
   /** Writes like libp2p, without a sync. */
   put: (args: { key: string, bytes: number }) => Promise<void>
 }
@@ -69,6 +73,8 @@ const methods: StoreMethods = {
   becomeUser: async ({ uid }) => { process.setuid?.(uid) },
   write: async ({ key }) => { await node().store.batch([{ type: 'put', key: utf8.encode(key), value: new Uint8Array(100) }], { sync: true }) },
   has: async ({ key }) => await node().store.get(utf8.encode(key)) !== undefined,
+  writeRound: async () => { await writeRound(node().store) },
+  checkedRounds: async () => await checkedRounds(node().store),
   put: async ({ key, bytes }) => { await node().datastore.put(new Key(key), new Uint8Array(bytes)) }
 }
 

@@ -3,9 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, vi } from 'vitest'
 import { createNode, openNodeStore } from '../../src/index.js'
-import { byteString, prefixRange, utf8Bytes } from '../../src/base/bytes.js'
+import { prefixRange, utf8Bytes } from '../../src/base/bytes.js'
+import { segmentKey } from '../../src/kv/rows/kv-rows.js'
+import { UNLIMITED_SHARE } from '../../src/scheduling/scheduler.js'
+import { generationsPrefix, KeyLayout, openGroupStorage } from '../../src/storage/index.js'
+import { SegmentStore } from '../../src/storage/segments/segment-store.js'
 import type { Cluster, JoinOptions, RaftNode } from '../../src/index.js'
-import type { OrderedStore } from '../../src/storage/index.js'
+import type { OrderedStore, Runs } from '../../src/storage/index.js'
 
 export const NS = '/raft/damage'
 const OPTIONS = { preset: 'local', timeouts: { election: 1_000, request: 30_000 }, bootstrap: { mode: 'expect', expect: 3 } } as const
@@ -41,35 +45,68 @@ export async function fill (members: readonly Member[]): Promise<void> {
   await Promise.all(members.map(async ({ cluster }) => await cluster.barrier()))
 }
 
-export async function storedRow (store: OrderedStore, key: string): Promise<[Uint8Array, Uint8Array]> {
-  for await (const page of store.range(prefixRange(utf8Bytes('g')))) {
-    const found = page.findLast(([at]) => byteString(at).endsWith(`k${key}`))
-    if (found !== undefined) return found
+export type Damage = (runs: Runs, store: OrderedStore) => Promise<void>
+
+/** Returns the first page of a small namespace, which is a value in LevelDB. */
+export async function storedPage ({ shelf: { slot: { namespace, slot } } }: Runs, store: OrderedStore): Promise<[Uint8Array, Uint8Array]> {
+  const { isPage } = new KeyLayout(namespace, slot)
+  const entries = (await Array.fromAsync(store.range(prefixRange(generationsPrefix(namespace, slot))))).flat()
+  const page = entries.find(([key]) => isPage(key))
+  if (page === undefined) throw new Error(`${namespace} has no page in LevelDB`)
+  return page
+}
+
+/** Deletes a row without its machine's knowledge. The new segment is intact, so only the tally and the fingerprint can show the loss. */
+export const losing = (key: string): Damage => async runs => {
+  const deletion = { key: segmentKey('row', utf8Bytes(key)), value: undefined }
+  await runs.write([deletion], { ops: [], version: runs.version as number }, UNLIMITED_SHARE)
+}
+
+export const loseRow = losing('key-7')
+
+export const changePage: Damage = async (runs, store) => {
+  const [key, value] = await storedPage(runs, store)
+  await store.batch([{ type: 'put', key, value: value.with(0, value[0] ^ 1) }], { sync: true })
+}
+
+async function damageSlot (store: OrderedStore, parts: Parameters<SegmentStore['open']>[0], damage: Damage): Promise<void> {
+  const rows = await store.segments.open(parts)
+  try {
+    const runs = rows.of((await rows.generations()).at(-1) as number)
+    runs.load()
+    await damage(runs, store)
+    await runs.settled()
+    runs.dropCache()
+  } finally {
+    await rows.release()
   }
-  throw new Error(`${key} is not stored`)
 }
 
-export async function loseRow (store: OrderedStore): Promise<void> {
-  await store.batch([{ type: 'del', key: (await storedRow(store, 'key-7'))[0] }], { sync: true })
-}
-
-export async function changeValue (store: OrderedStore): Promise<void> {
-  const [key, value] = await storedRow(store, 'key-7')
-  await store.batch([{ type: 'put', key, value: value.with(-1, 0) }], { sync: true })
+export async function damageDirectory (dataDir: string, namespace: string, damage: Damage): Promise<void> {
+  await using node = await openNodeStore(dataDir)
+  const { store } = node
+  const storage = await openGroupStorage(store, namespace)
+  try {
+    await damageSlot(store, { store, namespace, slot: storage.slot, vault: storage.vault }, damage)
+  } finally {
+    await storage.close()
+  }
 }
 
 export async function damageStopped (name: string, damage = loseRow): Promise<void> {
   await stop(name)
-  await using node = await openNodeStore(join(directory, name))
-  await damage(node.store)
+  await damageDirectory(join(directory, name), NS, damage)
 }
 
 /** Joins again, so that the rows are in the store and in no cache, and then damages them. */
-export async function damageRunning ({ name, node, cluster }: Member, damage: typeof loseRow, options: JoinOptions = {}): Promise<Member> {
+export async function damageRunning ({ name, node, cluster }: Member, damage: Damage, options: JoinOptions = {}): Promise<Member> {
   await cluster.close()
+  // Only the machine's own vault gives access to its open segments.
+  using opened = vi.spyOn(SegmentStore.prototype, 'open')
   const again = await node.join(NS, { ...OPTIONS, ...options })
   await again.barrier()
-  await damage((node.raft as unknown as { running: { store: { store: OrderedStore } } }).running.store.store)
+  const { store } = (node.raft as unknown as { running: { store: { store: OrderedStore } } }).running.store
+  await damageSlot(store, opened.mock.calls[opened.mock.contexts.lastIndexOf(store.segments)][0], damage)
   return { name, node, cluster: again }
 }
 

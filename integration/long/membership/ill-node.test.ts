@@ -6,12 +6,10 @@ import { Mesh } from '../../../test/support/mesh.js'
 import { programPath } from '../../../test/support/program.js'
 import { execute, parseCommand } from '../../../src/cli/args.js'
 import { serveHttp } from '../../../src/addons/gateway/index.js'
-import { createNode, GroupFailedError, openNodeStore, StorePoisonedError } from '../../../src/index.js'
+import { createNode, GroupFailedError, StorePoisonedError } from '../../../src/index.js'
 import { encodeKvCommand } from '../../../src/kv/definitions/kv-command.js'
-import { KvKeys } from '../../../src/kv/rows/kv-rows.js'
-import { prefixRange } from '../../../src/base/bytes.js'
-import { deleteRange } from '../../../src/storage/index.js'
 import { diskFaultsMissing, leaveRoom } from '../../faults/disk.js'
+import { damageDirectory, losing } from '../../storage/damaged-group.js'
 import type { ChildProcess } from 'node:child_process'
 import type { Parsed } from '../../../src/cli/command.js'
 import type { Engine } from '../../../src/engine/index.js'
@@ -155,10 +153,7 @@ describe('raftmesh start', () => {
       await using node = await createNode({ dataDir })
       await (await node.join('/raft/damaged', alone)).set('key', 'value')
     }
-    {
-      await using node = await openNodeStore(dataDir)
-      await deleteRange(node.store, prefixRange(new KvKeys('/raft/damaged').table(1, 'row')), { sync: true })
-    }
+    await damageDirectory(dataDir, '/raft/damaged', losing('key'))
     const { url, output } = start('/raft/damaged', '/raft/well')
     await expect.poll(output, wait).toMatch(/\/raft\/damaged: failed: .* is damaged: .* only voter/)
     await expect.poll(async () => await command('verify', '/raft/well'), wait).toMatch(/equal +[0-9a-f]{16}\nno member differs/)

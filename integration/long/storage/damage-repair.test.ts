@@ -1,8 +1,9 @@
-import { cp, rename, rm } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { cp, readdir, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { StoreCorruptError } from '../../../src/index.js'
-import { changeValue, damageRunning, damageStopped, directory, expectRepaired, fill, form, NS, PATIENCE, start, stop, storedRow, useDamagedGroup, warnings } from '../../storage/damaged-group.js'
+import { changePage, damageRunning, damageStopped, directory, expectRepaired, fill, form, NS, PATIENCE, start, stop, storedPage, useDamagedGroup, warnings } from '../../storage/damaged-group.js'
 import type { Command, StateMachine } from '../../../src/index.js'
 import type { Member } from '../../storage/damaged-group.js'
 
@@ -24,7 +25,7 @@ describe('damaged rows', () => {
   it('make a leader step down when a read finds them, and another member answers that read', async () => {
     const members = await form()
     await fill(members)
-    const leader = await damageRunning(members[0], changeValue)
+    const leader = await damageRunning(members[0], changePage)
     await leader.cluster.transferLeadership(leader.node.peerId)
     await vi.waitFor(() => { expect(leader.cluster.isLeader()).toBe(true) }, PATIENCE)
     expect(await leader.cluster.getText('key-7')).toBe('value-7')
@@ -36,17 +37,40 @@ describe('damaged rows', () => {
     const alone = { bootstrap: { mode: 'force' } } as const
     const member = await start('a', alone)
     await fill([member])
-    let row!: [Uint8Array, Uint8Array]
-    const { cluster } = await damageRunning(member, async store => {
-      row = await storedRow(store, 'key-7')
-      await changeValue(store)
+    let page!: [Uint8Array, Uint8Array]
+    const { cluster } = await damageRunning(member, async (runs, store) => {
+      page = await storedPage(runs, store)
+      await changePage(runs, store)
     }, alone)
     await expect(cluster.get('key-7')).rejects.toThrow(/only voter.*raftmesh restore/)
     expect(cluster.state()).toBe('failed')
     await stop('a')
     await expect(start('a', alone)).rejects.toThrow(StoreCorruptError)
-    await damageStopped('a', async store => { await store.batch([{ type: 'put', key: row[0], value: row[1] }], { sync: true }) })
+    await damageStopped('a', async (_, store) => { await store.batch([{ type: 'put', key: page[0], value: page[1] }], { sync: true }) })
     expect(await (await start('a', alone)).cluster.getText('key-7')).toBe('value-7')
+  })
+})
+
+describe('a segment file', () => {
+  const damages: Record<string, (file: string) => Promise<void>> = {
+    'is missing': rm,
+    'is cut short': async file => { await truncate(file, 100_000) },
+    'has other bytes': async file => { await writeFile(file, randomBytes(100), { flag: 'r+' }) }
+  }
+
+  it.each(Object.keys(damages))('that %s is repaired from the others', async how => {
+    const members = await form()
+    const value = randomBytes(300_000)
+    await members[0].cluster.set('large', value)
+    await fill(members)
+    const { name } = members[1]
+    await stop(name)
+    const files = (await readdir(join(directory, name), { recursive: true })).filter(file => file.endsWith('.rows'))
+    await damages[how](join(directory, name, files[0]))
+    const damaged = await start(name)
+    await expectRepaired(damaged)
+    expect(warnings).toEqual([expect.stringMatching(/is damaged: .* of its rows/)])
+    expect(value.equals(await damaged.cluster.get('large', { consistency: 'stale' }) as Uint8Array)).toBe(true)
   })
 })
 

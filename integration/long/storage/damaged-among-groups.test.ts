@@ -2,15 +2,13 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, it } from 'vitest'
-import { openNodeStore } from '../../../src/index.js'
 import { GONE_ON_MS } from '../../../src/recovery/lineage/recovery.js'
-import { storedRow } from '../../storage/damaged-group.js'
-import { eventually, listen, Site, takeOrders } from '../../support/site.js'
+import { damageDirectory, losing } from '../../storage/damaged-group.js'
+import { eventually, listen, NS, Site, takeOrders } from '../../support/site.js'
 
 async function damage (site: Site, name: string): Promise<void> {
   await site.stop(name)
-  await using node = await openNodeStore(join(site.directory, name))
-  await node.store.batch([{ type: 'del', key: (await storedRow(node.store, 'before'))[0] }], { sync: true })
+  await damageDirectory(join(site.directory, name), NS, losing('before'))
 }
 
 describe.concurrent('a damaged voter', { timeout: 300_000 }, () => {
