@@ -15,6 +15,8 @@ describe('flipped bits in the files of stopped members', () => {
         const outcome = await flips.flip(target)
         console.warn(`round ${round} of ${ROUNDS}, ${target}: ${outcome}`)
         outcomes.add(outcome)
+        // A tag covers each byte of a segment.
+        if (target.endsWith('segment')) expect(outcome).not.toBe('harmless')
       }
     }
     expect(outcomes).toEqual(new Set(['harmless', 'repaired', 'moved aside']))

@@ -11,7 +11,9 @@ import type { Cluster, JoinOptions } from '../../../src/index.js'
 interface Target { readonly files: RegExp, readonly part?: (size: number) => [from: number, to: number] }
 
 export const TARGETS = {
-  rows: { files: /\.ldb$/, part: size => [0.1 * size, 0.6 * size] },
+  segment: { files: /\.rows$/ },
+  'end of a segment': { files: /\.rows$/, part: size => [size - 200, size] },
+  'middle of a table': { files: /\.ldb$/, part: size => [0.1 * size, 0.6 * size] },
   table: { files: /\.ldb$/ },
   'end of a table': { files: /\.ldb$/, part: size => [0.98 * size - 48, size] },
   log: { files: /\.log$/ },
@@ -28,6 +30,8 @@ export type TargetName = keyof typeof TARGETS
 export type Outcome = 'harmless' | 'repaired' | 'moved aside'
 
 const KEYS = 300
+/** Every fifth key has a large value. So most rows are in a segment file, and the latest changes in small segments in LevelDB. */
+const lengthOf = (n: number): number => n % 5 === 0 ? 1_200 : 20
 const READY = { timeout: 100_000 }
 
 /** A group of three, and the keys that it has acknowledged. */
@@ -48,7 +52,7 @@ export class BitFlips {
   async flip (target: TargetName): Promise<Outcome> {
     const { group, options, random } = this
     const name = random.pick(group.names)
-    // A restart moves the rows into a table. The writes after it are in the .log file.
+    // A restart moves the small segments into a table. The writes after it are in the .log file.
     await group.stop(name)
     const restarted = await group.start(name, options)
     await restarted.ready(READY)
@@ -116,7 +120,7 @@ export class BitFlips {
 
   /** Changes each key by compare-and-set, or deletes it, so that older tables have rows that must not return. */
   async #write (cluster: Cluster, numbers: readonly number[]): Promise<void> {
-    const values = numbers.map(() => this.random.chance(0.1) ? undefined : Array.from({ length: 20 }, this.random.next).join())
+    const values = numbers.map(n => this.random.chance(0.1) ? undefined : Array.from({ length: lengthOf(n) }, this.random.next).join())
     await Promise.all(numbers.map(async (n, i) => {
       const [key, value] = [keyOf(n), values[i]]
       if (value === undefined) {
@@ -140,7 +144,7 @@ function selfOf (cluster: Cluster): ReturnType<Cluster['members']>[number] {
 
 /** Flips a bit in one of the target's files, which are chosen by their size. Returns the place. */
 async function flipBit (dataDir: string, { files, part = size => [0, size] }: Target, random: Random): Promise<string> {
-  const found = await Promise.all((await readdir(dataDir)).filter(name => files.test(name)).sort().map(async name => {
+  const found = await Promise.all((await readdir(dataDir, { recursive: true })).filter(name => files.test(name)).sort().map(async name => {
     const contents = await readFile(join(dataDir, name))
     // A file of the journal ends with zeros that are not in use.
     return { name, contents, size: contents.findLastIndex(byte => byte !== 0) + 1 }

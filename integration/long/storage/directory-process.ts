@@ -4,6 +4,7 @@ import { writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { prefixRange, utf8Bytes } from '../../../src/base/bytes.js'
 import { KeyLayout, loadNodeKey, openNodeStore } from '../../../src/storage/index.js'
+import { writeRound } from '../../storage/random-rows.js'
 
 const keys = [new KeyLayout('/raft/a').hardState, utf8Bytes('g/raft/a\0data/count')]
 
@@ -13,7 +14,7 @@ for (let number = 1; ; number++) {
     await loadNodeKey(node)
     // One key is in the journal, and one in LevelDB.
     await node.store.batch(keys.map(key => ({ type: 'put', key, value: Uint8Array.of(writes) })), { sync: true })
-    writeSync(1, `${number} ${writes}\n`)
+    await writeRound(node.store, { folds: writes > 1, onStored: () => { writeSync(1, `${number} ${writes}\n`) } })
     if (writes === 2) await node.store.compact(prefixRange(utf8Bytes('g/raft/a\0')), { signal: new AbortController().signal })
   }
 }

@@ -26,7 +26,7 @@ const untilFailed = async (cluster: Cluster): Promise<void> => await vi.waitFor(
 async function removeFiles (directory: string, pattern: RegExp): Promise<void> {
   const names = (await readdir(directory)).filter(name => pattern.test(name))
   expect(names).not.toEqual([])
-  for (const name of names) await rm(join(directory, name))
+  for (const name of names) await rm(join(directory, name), { recursive: true })
 }
 
 async function group (nodes: LocalNodes, names: readonly string[], warnings: string[] = []): Promise<Cluster[]> {
@@ -61,6 +61,7 @@ describe('a running node', () => {
     },
     'loses its journal': async path => { await removeFiles(path, /^journal-/) },
     'loses its tables': async path => { await removeFiles(path, /\.ldb$/) },
+    'loses its segments': async path => { await removeFiles(path, /^segments$/) },
     'loses the log of LevelDB': async path => { await removeFiles(path, /^\d+\.log$/) }
   }
 
@@ -68,6 +69,8 @@ describe('a running node', () => {
     await using nodes = await LocalNodes.start([])
     const warnings: string[] = []
     const [cluster] = await group(nodes, ['a'], warnings)
+    // The backup must read a segment file.
+    await cluster.set('first', randomBytes(300_000))
     await nodes.all[0].compact()
     await cluster.set('last', '2')
     await using web = await serveHttp(nodes.all[0], { secret: false })

@@ -1,6 +1,7 @@
 /**
- * Cuts the power at random steps of a directory's life: its creation, writes, a compaction, stops and starts. The directories are on ext4 in
- * an image file. A copy of that file has only what the file system has written to its disk. This needs root and loop devices.
+ * Cuts the power at random steps of a directory's life: its creation, writes, new segment files, folds, a compaction, stops and starts. The
+ * directories are on ext4 in an image file. A copy of that file has only what the file system has written to its disk. This needs root and
+ * loop devices.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,6 +14,7 @@ import { KeyLayout, loadNodeKey, openNodeStore } from '../../../src/storage/inde
 import { Random } from '../../../test/simulation/random.js'
 import { temporaryDirectory } from '../../../test/storage/support.js'
 import { programPath } from '../../../test/support/program.js'
+import { checkedRounds } from '../../storage/random-rows.js'
 
 const CUTS = Number(process.env.CUTS ?? 100)
 const KEYS = [new KeyLayout('/raft/a').hardState, utf8Bytes('g/raft/a\0data/count')]
@@ -54,6 +56,7 @@ it('each cut leaves a directory that opens, with its synced writes', async ({ sk
         await using node = await openNodeStore(join(cutDisk.folder, String(each)))
         await loadNodeKey(node)
         for (const key of each === number ? KEYS : []) expect(node.store.getNow(key)?.[0], `cut ${cut}`).toBeGreaterThanOrEqual(writes)
+        expect(await checkedRounds(node.store), `cut ${cut}`).toBeGreaterThanOrEqual(each === number ? writes : 0)
       }
       child.kill('SIGCONT')
     }

@@ -1,4 +1,4 @@
-/** Flips bits in a table of a running leader. `FLIPS=200` makes a longer run, and `SEED` another one. */
+/** Flips bits in a table or a segment file of a running leader. `FLIPS=200` makes a longer run, and `SEED` another one. */
 import { randomBytes } from 'node:crypto'
 import { open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -12,6 +12,8 @@ import type { Cluster, SpawnedNode } from '../../../src/spawn/index.js'
 
 const FLIPS = Number(process.env.FLIPS ?? 30)
 const KEYS = Array.from({ length: 400 }, (_, n) => `key/${n.toString(36)}/${(n * 7919).toString(36)}`)
+/** Small values make a segment that is in LevelDB's tables, and large ones a file. */
+const TARGETS = [{ extension: '.ldb', valueBytes: 8 }, { extension: '.rows', valueBytes: 2_000 }]
 const READY = { timeout: 100_000 }
 const ignore = (): void => {}
 const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
@@ -22,8 +24,9 @@ interface Member { readonly node: SpawnedNode, readonly cluster: Cluster }
 const unlessRefused = async <T>(call: Promise<T>): Promise<T | undefined> =>
   await call.catch((error: unknown) => { if (!(error instanceof RaftMeshError)) throw error }) ?? undefined
 
-async function flipBit (directory: string, random: Random): Promise<void> {
-  const files = await Promise.all((await readdir(directory)).filter(name => name.endsWith('.ldb')).map(async name => await open(join(directory, name), 'r+')))
+async function flipBit (directory: string, extension: string, random: Random): Promise<void> {
+  const names = (await readdir(directory, { recursive: true })).filter(name => name.endsWith(extension))
+  const files = await Promise.all(names.map(async name => await open(join(directory, name), 'r+')))
   try {
     const sizes = await Promise.all(files.map(async file => (await file.stat()).size))
     const largest = sizes.indexOf(Math.max(...sizes))
@@ -62,7 +65,7 @@ async function work (handles: readonly Cluster[]): Promise<number[]> {
   return wrong
 }
 
-it('leaves no wrong state, and repairs no healthy member', async () => {
+it.each(TARGETS)('a flip in a $extension file leaves no wrong state, and repairs no healthy member', async ({ extension, valueBytes }) => {
   const [directory, random] = [await temporaryDirectory(), new Random(Number(process.env.SEED ?? 1))]
   const options = { encryptionKey: generateEncryptionKey(), replaceAfter: 1_000, bootstrap: { mode: 'expect', expect: 3 } } as const
   const members: Member[] = []
@@ -75,16 +78,18 @@ it('leaves no wrong state, and repairs no healthy member', async () => {
   try {
     for (const i of [0, 1, 2]) await start(i)
     const healthy = [members[1].cluster, members[2].cluster]
-    await healthy[0].batch(KEYS.map(key => ({ type: 'set', key, value: randomBytes(8) })))
+    await healthy[0].batch(KEYS.map(key => ({ type: 'set', key, value: randomBytes(valueBytes) })))
     for (let flip = 0; flip < FLIPS; flip++) {
-      // A restart moves the rows into a table.
+      // A restart moves the rows into a table or a file.
       await members[0].cluster.ready(READY)
       await members[0].node.stop()
       const { node, cluster } = await start(0)
       await cluster.ready(READY)
       await vi.waitFor(async () => { await cluster.transferLeadership(node.peerId) }, READY)
-      await flipBit(join(directory, '0'), random)
+      await flipBit(join(directory, '0'), extension, random)
       const wrong = await work(healthy)
+      // A tag covers each byte of a segment file. LevelDB does not check the blocks that it reads.
+      if (extension === '.rows') expect(wrong).toEqual([])
       if (wrong.length > 0) {
         await vi.waitFor(() => { expect(healthy[0].leader()?.equals(node.peerId)).toBe(false) }, READY)
         spans.push(Math.round(performance.now() - wrong[0]))
