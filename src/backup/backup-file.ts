@@ -18,7 +18,7 @@ import type { Entry } from '../raft/types.js'
 /**
  * A backup file begins with a line of JSON, which `head -1` shows: the {@link BackupHeader}. Records follow: the manifest as
  * JSON, and then each chunk of the snapshot, as the members store it. A record has its length (4 bytes), a hash (32) and the data.
- * In format 2, blocks of log entries follow the chunks. In format 3, the manifest lacks the {@link SnapshotTotals}, so that the file can be
+ * In format 2, blocks of log entries follow the chunks. In format 3, the manifest lacks the totals of the chunks, so that the file can be
  * written while the state is read. An empty record follows the chunks, and the last record has the totals as JSON.
  *
  * The hash is SHA-256 of the hash before it and the data, and the first one continues from the header's. So no record can be changed, left

@@ -52,7 +52,7 @@ describe('the numbers in the manual are those of the code', () => {
       'Raft messages': `${MAJOR}.${MINOR}`,
       'data directory': constantIn('src/storage/node/node-store.ts', 'FORMAT'),
       'command set': String(COMMAND_SET),
-      'snapshots': constantIn('src/kv/store/kv-snapshot.ts', 'VERSION'),
+      'snapshots': constantIn('src/kv/store/kv-snapshot.ts', 'SEGMENTS_VERSION'),
       'backups': constantIn('src/backup/backup-file.ts', 'VERSION')
     })
   })

@@ -94,8 +94,8 @@ export const snapshots = [
     {
       name: 'stream-ends-in-doubt',
       bug: 'A sender completes a streamed snapshot although its state has come into doubt',
-      find: 'const check = (): void => { this.#checkNoDoubt()',
-      replace: 'const check = (): void => {',
+      find: 'this.#checkNoDoubt()\nreturn this.#canKeepLogAfter(view',
+      replace: 'return this.#canKeepLogAfter(view',
       caughtBy: 'test/engine/snapshots/streams.test.ts'
     },
     {

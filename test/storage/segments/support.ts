@@ -10,7 +10,7 @@ import type { SegmentSizes } from '../../../src/storage/segments/segment-builder
 
 /** With these, a few kilobytes have pages, small and large segments, and folds of many steps. */
 export const TINY: SegmentSizes = { pageBytes: 96, segmentBytes: 1024, fileBytes: 500 }
-export const NEVER = new AbortController().signal
+export const NEVER: AbortSignal = new AbortController().signal
 
 /** Values by key. An undefined value deletes its key. */
 export type Changes = ReadonlyMap<string, string | undefined>
