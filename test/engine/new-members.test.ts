@@ -59,6 +59,13 @@ describe('a new member', () => {
     expect(installed(await add(world, leader, 'c'))).toEqual([0])
   })
 
+  it('gets a snapshot after a few batches of many rows', async () => {
+    const { world, leader } = await lone()
+    const ops = (batch: number) => Array.from({ length: 100 }, (_, i) => ({ type: 'put', key: command(`key ${batch} ${i}`), value: randomBytes(8) } as const))
+    await world.settle((await world.leader()).handle.propose(Array.from({ length: 60 }, (_, batch) => encodeKvCommand({ type: 'batch', ops: ops(batch) }))))
+    expect(installed(await add(world, leader, 'b'))).toEqual([1])
+  })
+
   it('gets a snapshot after many commands, and shares it with those that join at the same time or soon after', async () => {
     const { world, leader } = await lone()
     await write(world, MANY)

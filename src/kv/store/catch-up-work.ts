@@ -10,6 +10,8 @@ export interface StateSize {
 
 // Work is counted in bytes that take as long to send and store. These are estimates: see `npm run bench -- --only growth`.
 const COMMAND_WORK = 1_500
+/** To apply a row of a batch, beyond what it costs in a snapshot. */
+const ROW_WORK = 1_000
 const CHANGE_WORK = 300
 /** The syncs and round trips of a snapshot, however small it is. */
 const SNAPSHOT_WORK = 3_000_000
@@ -22,5 +24,7 @@ export function isLogMoreWork ({ after, bytes, baseBytes }: LogTail, { applied, 
   const commands = Math.max(applied - after, Math.min(revision * (applied - after) / applied, bytes / SMALL_COMMAND_BYTES))
   // The size of the rows is not known. They cannot have more than the log has written, and each has at most a command's bytes on average.
   const rowBytes = baseBytes + bytes * Math.min(1, rows / commands)
-  return commands * COMMAND_WORK + bytes + baseBytes > SNAPSHOT_WORK + rowBytes + history.changes * CHANGE_WORK + history.bytes
+  // A command may write many rows. Only the whole log is known to have written all of them.
+  const applying = Math.max(commands * COMMAND_WORK, baseBytes === 0 ? rows * ROW_WORK : 0)
+  return applying + bytes + baseBytes > SNAPSHOT_WORK + rowBytes + history.changes * CHANGE_WORK + history.bytes
 }

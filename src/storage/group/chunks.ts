@@ -31,8 +31,8 @@ const HASH_BYTES = 32
 /** Chunks up to this size are compressed on this thread, because a trip to the thread pool takes longer. */
 const SMALL_BYTES = 4 * 1024
 const LEVEL = { level: 1 }
-/** Deflate only frames the bytes at this level, which is twenty times as fast. */
-const STORED = { level: 0 }
+/** A stored block of deflate: whether it is the last (1 byte), its length and the complement of that (2 each), and its bytes. */
+const BLOCK = { head: 5, most: 0xffff }
 const BOUND = { maxOutputLength: CHUNK_BYTES }
 /** zlib returns to the event loop whenever its output buffer is full, which is slow in a busy process. */
 const ONE_TRIP = { chunkSize: MAX_STORED_CHUNK }
@@ -45,11 +45,25 @@ export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHa
  */
 export async function compress (raw: Uint8Array): Promise<Uint8Array> {
   if (raw.length <= SMALL_BYTES) return deflateRawSync(raw, LEVEL)
-  const output = await promisify(deflateRaw)(raw, { ...isCompressible(raw) ? LEVEL : STORED, ...ONE_TRIP })
+  if (!isCompressible(raw)) return storedBlocks(raw)
+  const output = await promisify(deflateRaw)(raw, { ...LEVEL, ...ONE_TRIP })
   // The output is a view of zlib's whole buffer, however short it is.
   const data = copyOf(output)
   if (output.buffer.byteLength === ONE_TRIP.chunkSize) free(new Uint8Array(output.buffer))
   return data
+}
+
+/** Frames bytes as deflate does at level 0 (RFC 1951, 3.2.4). zlib would take a fifth of the time of a backup for that. */
+function storedBlocks (raw: Uint8Array): Uint8Array {
+  const out = Buffer.allocUnsafeSlow(raw.length + Math.ceil(raw.length / BLOCK.most) * BLOCK.head)
+  for (let from = 0, at = 0; from < raw.length; from += BLOCK.most, at += BLOCK.head + BLOCK.most) {
+    const block = raw.subarray(from, from + BLOCK.most)
+    out[at] = from + block.length === raw.length ? 1 : 0
+    out.writeUInt16LE(block.length, at + 1)
+    out.writeUInt16LE(block.length ^ BLOCK.most, at + 3)
+    out.set(block, at + BLOCK.head)
+  }
+  return asPlainBytes(out)
 }
 
 /**
