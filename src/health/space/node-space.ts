@@ -40,7 +40,10 @@ export function dataDisk (opened: NodeStore, reserveBytes: number | undefined, o
     workingBytes: async () => await store.workingBytes(),
     directoryBytes: async () => await directoryBytes(dataDir),
     eraseOldRows: async signal => await eraseOldRows(store, signal),
-    limitRewrites: hasRoom => { store.segments.hasRoom = async bytes => await hasRoom(bytes, store.segments.held.bytes > 0) }
+    limitRewrites: hasRoom => {
+      // The journal may shrink during a fold, and does not ask for room.
+      store.segments.hasRoom = async bytes => await hasRoom(bytes + store.journalWorkingBytes, store.segments.held.bytes > 0)
+    }
   }
 }
 
