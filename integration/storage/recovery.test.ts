@@ -440,7 +440,7 @@ describe('a data directory of an older version', () => {
     await recoverGroup({ dataDir, namespace: NS, confirm: async () => false })
     expect(await formatOf(dataDir)).toBe('raftmesh 3')
     const recovered = await recoverGroup({ dataDir, namespace: NS, confirm: async () => true })
-    expect([await formatOf(recovered?.copy as string), await formatOf(dataDir)]).toEqual(['raftmesh 3', 'raftmesh 6'])
+    expect([await formatOf(recovered?.copy as string), await formatOf(dataDir)]).toEqual(['raftmesh 3', 'raftmesh 7'])
   })
 
   it('is not inspected in format 2, which would need a conversion', async () => {

@@ -38,6 +38,7 @@ export async function startSmallDisk (mount: string, size: number): Promise<Smal
     clearInterval(timer)
     child.kill('SIGKILL')
   })
+  child.once('exit', () => { clearInterval(timer) })
   await once(child, 'message')
   const disk = `/proc/${child.pid}/root${mount}`
   const ballast = join(disk, 'ballast')
