@@ -42,7 +42,7 @@ import { quotaBudget } from './quota-budget.js'
 import { decodeQuota, needsCount, QUOTA_KEY } from './rules/quota-record.js'
 import { isLogMoreWork } from './store/catch-up-work.js'
 import { checkTally, restoreInto } from './store/kv-restore.js'
-import { migrateRows } from './store/migrate-rows.js'
+import { abandonOldRows, migrateRows } from './store/migrate-rows.js'
 import { SizeEstimate } from './store/size-estimate.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
@@ -234,6 +234,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         const migrates = meta.hasOldRows && !isReadOnly
         this.#tables = migrates ? tables.of(meta.generation) : tables
         await this.#load(migrates ? await migrateRows(tables, meta, { share: this.#upkeep, onProgress: this.#onMigration }) : meta)
+        if (!isReadOnly && !migrates) await abandonOldRows(tables.parts)
         if (!isReadOnly) this.#generations.resume(meta.generation, found)
       } else {
         this.#tables = this.#tables.of(this.#generations.begin(found))

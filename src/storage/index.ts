@@ -10,7 +10,7 @@ export { openDamagedStorage, openEndedStorage, openGroupStorage, preloadGroup } 
 export type { DamagedStorage, GroupStorageOptions } from './group/group-storage.js'
 export { Deletions } from './group/deletions.js'
 export type { Rest } from './group/deletions.js'
-export { eraseOldRows, listOldRows, migratedOldRows } from './group/old-rows.js'
+export { eraseOldRows, hasOldRows, listOldRows, migratedOldRows } from './group/old-rows.js'
 export { Slots } from './group/slots.js'
 export type { OldSlot } from './group/slots.js'
 export { CopyOnWriteStore } from './node/copy-on-write-store.js'

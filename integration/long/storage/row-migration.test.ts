@@ -73,9 +73,7 @@ describe.skipIf(!await hasCheckout(LAST_RELEASE))('the migration of rows', () =>
 
     it('has logged its progress, and begins again', async () => {
       const dataDir = await copyOf(join(directory, 'old'))
-      vi.stubEnv('DEBUG', '*raft:*')
       const node = start(dataDir)
-      vi.unstubAllEnvs()
       await appears(join(dataDir, 'segments'))
       // A fast machine would be done before the first line is due.
       node.signal('SIGSTOP')

@@ -1,4 +1,4 @@
-import { migratedOldRows } from '../../storage/index.js'
+import { hasOldRows, migratedOldRows } from '../../storage/index.js'
 import { CELL_TABLES, newRow } from '../rows/kv-rows.js'
 import { StateCheck } from '../rows/state-check.js'
 import { KvTables } from './kv-tables.js'
@@ -43,6 +43,11 @@ export async function migrateRows (tables: KvTables, old: KvMeta, { share, onPro
     return { ops: [...tables.putMeta(migrated(), undefined), migratedOldRows(namespace, slot)], version: old.applied }
   })
   return migrated()
+}
+
+/** Allows the erasure of old rows that had no record, and so no migration. Call it when the slot has a valid state in segments. */
+export async function abandonOldRows ({ store, namespace, slot }: SlotStorage): Promise<void> {
+  if (hasOldRows(store, namespace, slot)) await store.batch([migratedOldRows(namespace, slot)], { sync: true })
 }
 
 /** Migrates the rows of a slot that no machine has open, unless that is done. */

@@ -171,7 +171,8 @@ export interface NodeContext {
   readonly pauses: Pick<ProcessPauses, 'list'> | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn: (
-    message: string, kind?: 'chosenGroup' | 'damage' | 'dht' | 'founders' | 'machine' | 'repair' | 'skipped' | 'split' | 'waiting'
+    message: string,
+    kind?: 'chosenGroup' | 'damage' | 'dht' | 'founders' | 'machine' | 'migration' | 'repair' | 'skipped' | 'split' | 'waiting'
   ) => void
   /** The names of this node and of the other members. */
   readonly names: NodeNames

@@ -17,6 +17,8 @@ import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
 /** Kinds of failures that hit every item of a queue alike. */
 const LIMITED: ReadonlyArray<Failure['kind']> = ['room', 'ack', 'blocked', 'repetition', 'stuck', 'lock']
+/** Kinds of trouble that may concern thousands of namespaces at once. */
+const CROWDED: readonly WarningKind[] = ['split', 'dht', 'migration']
 /** Maximum number of causes that are printed with an error. */
 const MAX_CAUSES = 4
 /** A peer id that is not part of an address or of a member id. */
@@ -66,8 +68,7 @@ export class NodeLogger implements ComponentLogger {
   readonly warn = (message: string, kind: WarningKind = 'damage'): void => {
     writeDebug(this.base.forComponent('raft').error, '%s', [message])
     if (!(this.#logger instanceof ProcessWarnings)) this.#write('warn', this.#line(undefined, message))
-    // These may concern thousands of namespaces at once.
-    else if (kind === 'split' || kind === 'dht') this.#logger.emitLimited(kind, message, note => escapeEntry(message + note))
+    else if (CROWDED.includes(kind)) this.#logger.emitLimited(kind, message, note => escapeEntry(message + note))
     else this.#logger.emit(kind, escapeEntry(message))
   }
 

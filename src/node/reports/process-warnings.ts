@@ -23,6 +23,7 @@ const CODES = {
   stall: 'RAFTMESH_DISK_STALLED',
   directory: 'RAFTMESH_DATA_DIRECTORY',
   space: 'RAFTMESH_DISK_SPACE',
+  migration: 'RAFTMESH_MIGRATION',
   backup: 'RAFTMESH_BACKUP_FAILED',
   rival: 'RAFTMESH_BACKUP_RIVAL',
   relay: 'RAFTMESH_RELAY',

@@ -27,7 +27,7 @@ export function hasOldRows (store: OrderedStore, namespace: string, slot: number
   return store.getNow(markOf(namespace, slot)) !== undefined
 }
 
-/** Returns the operation that allows the erasure. It must be in the batch that switches the slot to its segments. */
+/** Returns the operation that allows the erasure. The slot's valid rows must be in segments when it lands. */
 export function migratedOldRows (namespace: string, slot: number): StoreOp {
   return { type: 'put', key: markOf(namespace, slot), value: MIGRATED }
 }
@@ -57,9 +57,12 @@ export async function markOldRows (
   let bytes = 0
   for await (const key of firstKeys(level, GROUPS, key => key.indexOf(0) + 1)) {
     const [, number, namespace] = /^g(\d*)(\/.*)\0$/s.exec(new TextDecoder().decode(key)) ?? []
-    if (namespace === undefined || !hasMeta(level, namespace, Number(number))) continue
+    if (namespace === undefined) continue
+    const ranges = await Array.fromAsync(oldRanges(level, namespace, Number(number)))
+    // An interrupted transfer may have left rows without a record, and LevelDB's files may have rows that were deleted.
+    if (ranges.length === 0 && !hasMeta(level, namespace, Number(number))) continue
     marks.push({ type: 'put', key: markOf(namespace, Number(number)), value: WAITING })
-    for await (const range of oldRanges(level, namespace, Number(number))) bytes += await level.bytesIn(range)
+    for (const range of ranges) bytes += await level.bytesIn(range)
   }
   const needed = GROWTH * bytes + Math.min(bytes, WORKING_BYTES)
   if (freeBytes >= needed) return marks

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { DiskFullError, StoreCorruptError } from '../../../src/errors.js'
 import { migrateSlot } from '../../../src/kv/index.js'
 import { UNLIMITED_SHARE } from '../../../src/scheduling/scheduler.js'
-import { markOldRows } from '../../../src/storage/group/old-rows.js'
-import { CopyOnWriteStore, eraseOldRows, listOldRows, openEndedStorage, openGroupStorage } from '../../../src/storage/index.js'
+import { forgetOldRows, markOldRows } from '../../../src/storage/group/old-rows.js'
+import { CopyOnWriteStore, eraseOldRows, listOldRows, metaKey, openEndedStorage, openGroupStorage } from '../../../src/storage/index.js'
 import { idOf, Lines, NEW, OLD, rewritten, ring } from '../../storage/at-rest-support.js'
 import { afterEachWrite, cloneStore, NEVER, storedBytes, tinyStore, unlessPoisoned } from '../../storage/segments/support.js'
 import { config, dump, identity, NAMESPACE } from '../../storage/support.js'
@@ -58,6 +58,18 @@ describe.each([['plain', undefined], ['sealed', ring(OLD)]])('the migration of %
     await machine.apply(LOG.slice(STORED))
     await machine.flush()
     expect(await factsOf(machine)).toEqual(await factsOf(twin))
+  })
+
+  it('erases old rows without a record, but only after a write has replaced them', async () => {
+    const { store } = await oldStore(keys)
+    await store.batch([{ type: 'del', key: metaKey(NAMESPACE, 0) }, forgetOldRows(NAMESPACE, 0)], { sync: true })
+    await store.batch(await marksOf(store), { sync: true })
+    const { machine } = await open(store, keys)
+    expect([await eraseOldRows(store, NEVER), await marks(store)]).toEqual([false, [false]])
+    await machine.apply(LOG)
+    await machine.close()
+    await open(store, keys)
+    expect([await eraseOldRows(store, NEVER), await marks(store), await oldEntries(store)]).toEqual([true, [], []])
   })
 
   it('loses nothing and leaves nothing in a crash at any step', async () => {
