@@ -40,10 +40,10 @@ export async function erase (level: ErasableLevel, range: ByteRange): Promise<vo
     const before = tablesIn(level, range)
     for (const { number, first } of before) {
       if (!old.has(number)) continue
-      const [key, ...others] = possibleKeys(first)
+      const key = keyOf(first)
       await level.touch(Buffer.compare(key, range.gte) < 0 ? range.gte : key)
       // The file is still there, so `key` was not a key in it.
-      if (round > 1) for (const other of others) await level.touch(other)
+      if (round > 1) for (const other of otherKeys(first)) await level.touch(other)
     }
     await level.compactRange(range)
     const after = tablesIn(level, range)
@@ -62,22 +62,26 @@ const deepest = (tables: readonly ListedTable[]): number => Math.max(0, ...table
 
 function tablesIn (level: ErasableLevel, { gte, lt }: ByteRange): ListedTable[] {
   return parseTables(level.listTables()).filter(({ first, last }) => {
-    const [from, to] = [possibleKeys(first)[0], possibleKeys(last)[0]].sort(Buffer.compare)
+    const [from, to] = [keyOf(first), keyOf(last)].sort(Buffer.compare)
     return Buffer.compare(to, gte) >= 0 && Buffer.compare(from, lt) < 0
   })
 }
 
+/** LevelDB prints a byte that is not printable ASCII like this. */
+const ESCAPE = /\\x(?:[0189a-f][0-9a-f]|7f)/g
+/** Maximum number of other readings of a key. Each is as long as the key, which may have thousands of escapes. */
+const MAX_READINGS = 32
+
+/** Returns the key that LevelDB has most likely printed like this. */
+function keyOf (printed: string): Uint8Array {
+  return Buffer.from(printed.replace(ESCAPE, text => String.fromCharCode(parseInt(text.slice(2), 16))), 'latin1')
+}
+
 /**
- * Returns the keys that LevelDB may have printed like this, the most likely first. LevelDB prints a byte that is not printable ASCII as
- * \xNN, but does not escape a backslash. So the text `\xNN` in a program's key looks like such a byte. The part of the key that raftmesh
- * adds never contains that text.
+ * Returns other keys that LevelDB may have printed like this. It does not escape a backslash, so the text `\xNN` in a program's key looks
+ * like a byte. The part of the key that raftmesh adds comes first, and never contains that text.
  */
-function possibleKeys (printed: string): Uint8Array[] {
-  const parts = printed.split(/(\\x(?:[0189a-f][0-9a-f]|7f))/)
-  const bytes = parts.map((part, i) => i % 2 === 1 ? String.fromCharCode(parseInt(part.slice(2), 16)) : part)
-  const keys: Uint8Array[] = []
-  for (let read = parts.length; read > 0; read -= 2) {
-    keys.push(Buffer.from([...bytes.slice(0, read), ...parts.slice(read)].join(''), 'latin1'))
-  }
-  return keys
+function otherKeys (printed: string): Uint8Array[] {
+  return printed.matchAll(ESCAPE).take(MAX_READINGS)
+    .map(({ index }) => Buffer.concat([keyOf(printed.slice(0, index)), Buffer.from(printed.slice(index), 'latin1')])).toArray()
 }

@@ -276,6 +276,8 @@ async function openForNode (path: string, options: OpenOptions): Promise<NodeSto
   try {
     if (!await eraseOldRows(node.store, options.signal ?? new AbortController().signal)) return node
   } catch (error) {
+    // The node can work without the erasure. Its rounds repeat that, and log the error.
+    if (node.store.failure === undefined && options.signal?.aborted !== true) return node
     await node.close()
     throw error
   }

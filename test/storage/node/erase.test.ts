@@ -127,6 +127,15 @@ describe('compact removes replaced values from the disk', () => {
 })
 
 describe('compact', () => {
+  it('handles the longest keys without printable bytes', async () => {
+    const database = await open()
+    const keys = [`g/${'語'.repeat(21_000)}`]
+    await database.store.batch(secrets(keys), { sync: true })
+    await database.store.batch(deletions(keys), { sync: true })
+    await compact(database)
+    expect(await filesWithSecrets(database)).toEqual([])
+  })
+
   it('changes no current value', async () => {
     const database = await withSecrets()
     await database.store.batch([put('a', '1'), put('z', '1'), ...deletions(['g/007'])], { sync: true })
