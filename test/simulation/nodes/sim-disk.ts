@@ -49,7 +49,10 @@ export class SimDisk {
   /** Ends the current write, successfully or not. */
   private finishNow: (() => void) | undefined
 
-  constructor (private readonly random: Random, private readonly now: () => number, private readonly plan: Pick<Plan, 'disk' | 'segments'>, private readonly remembers: boolean, private readonly watcher: DiskWatcher) {
+  constructor (
+    private readonly random: Random, private readonly now: () => number, private readonly plan: Pick<Plan, 'disk' | 'segments'>,
+    private readonly remembers: boolean, private readonly watcher: DiskWatcher
+  ) {
     this.store = this.fresh()
   }
 
