@@ -29,13 +29,17 @@ async function untilStarted ({ timeline, ledger }: ShopWorld, replica: Replica):
   })
 }
 
-/** Upgrades the first replica, takes that back, and then upgrades all. */
+/** Upgrades the first replica, takes that back, and then upgrades all. The way back needs an empty disk, because the data format has changed. */
 export async function upgrade (world: ShopWorld, { random }: ShopFault): Promise<void> {
-  const replicas = random.shuffle(world.platform.replicas)
-  const old = replicas[0].release
-  await restart(world, replicas[0], world.release)
-  await restart(world, replicas[0], old)
-  for (const replica of replicas) await restart(world, replica, world.release)
+  const { platform } = world
+  const [first, ...others] = random.shuffle(platform.replicas)
+  const old = first.release
+  await restart(world, first, world.release)
+  const [returned] = await platform.create(1, old)
+  returned.mayFail = true
+  await platform.deploy([returned])
+  await platform.remove([first])
+  for (const replica of [returned, ...others]) await restart(world, replica, world.release)
 }
 
 export async function rolling (world: ShopWorld, { random }: ShopFault): Promise<void> {

@@ -19,7 +19,7 @@ export const folderOfSlot = (namespace: string, slot: number): string => `${hash
  *
  * @throws StoreCorruptError
  */
-export async function generationsIn (store: EntryStore, namespace: string, slot: number): Promise<number[]> {
+async function generationsIn (store: EntryStore, namespace: string, slot: number): Promise<number[]> {
   const found: number[] = []
   const prefix = generationsPrefix(namespace, slot)
   for (let { gte, lt } = prefixRange(prefix), key; (key = await firstKey(store, { gte, lt })) !== undefined;) {
