@@ -26,7 +26,7 @@ const PAGE = randomBytes(9_000)
 const random = (): Uint8Array => randomBytes(50_000)
 
 const STATES = {
-  'large and sealed': { bytes: 110 * MIB, key: KEY, value: random },
+  'large and sealed': { bytes: 110 * MIB, key: KEY, value: () => PAGE },
   'large and plain in small values': { bytes: 110 * MIB, key: undefined, value: () => PAGE },
   'small and sealed': { bytes: 25 * MIB, key: KEY, value: random },
   'large and plain': { bytes: 110 * MIB, key: undefined, value: json }
