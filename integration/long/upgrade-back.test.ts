@@ -62,7 +62,7 @@ it.skipIf(!await hasCheckout(LAST_RELEASE))('0.8.0 takes an empty directory or a
   let last = back
   for (const name of ['a', 'b', 'empty']) await (last = await start(current, name)).ready(READY)
   await expect.poll(() => last.stats().commandSet, POLL).toBe(COMMAND_SET)
-  await expect(restoreWithOld(last, 'late')).rejects.toThrow(/command set 16|has version \d+/)
+  await expect(restoreWithOld(last, 'late')).rejects.toThrow(/has format 3/)
   const refused = await start(old, 'too-late')
   await expect.poll(async () => await refused.ready({ timeout: 1_000 }).catch(String), POLL).toContain('Upgrade that node')
 })
