@@ -11,7 +11,7 @@ export const [MAIN, SECOND, LEFT] = ['/raft/main', '/raft/second', '/raft/left']
 export const KINDS = ['aside', 'deleted', 'item', 'job', 'key', 'left', 'lock', 'queue', 'second']
 
 const BATCH = 500
-const OPTIONS = { preset: 'local', encryptionKey: ENCRYPTION_KEY, timeouts: { request: 60_000 } } as const
+const OPTIONS = { preset: 'local', encryptionKey: ENCRYPTION_KEY } as const
 
 /** Joins a namespace without ever founding it, so that lost data cannot pass for an empty group. */
 export const rejoin = async (node: RaftNode, namespace: string): Promise<Cluster> =>
