@@ -138,7 +138,7 @@ export class Reclaimer {
     await this.#compactInPasses(round)
   }
 
-  /** It comes before LevelDB's turn, because small segments are values there. */
+  /** Folds the rows before LevelDB is compacted, because LevelDB stores the small segments. */
   async #foldRows ({ urgent, now, signal, onProgress }: Round): Promise<void> {
     const { random, store: { segments } } = this.init
     await this.#room.make(0, signal)

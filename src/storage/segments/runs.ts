@@ -44,7 +44,7 @@ export interface TidyOptions { readonly thorough: boolean, readonly random: () =
 interface Fold { output: Run[], inputs: Run[], readonly request?: Request | undefined }
 interface Request extends Omit<WholeFold, 'signal'> { readonly done: PromiseWithResolvers<void> }
 
-/** A write takes in the newest runs up to this many pages. So a small namespace has one segment, and never needs a fold. */
+/** A write merges the newest runs into its own, up to this many pages. So a small namespace has one segment, and never needs a fold. */
 const ABSORBED_PAGES = 2
 /** A fold copies a segment that is less full than this, so that small ones do not add up. */
 const KEPT_PART = 1 / 4
@@ -73,7 +73,7 @@ export class Runs implements RowSource {
   #swept: Promise<void> | undefined
   /** The runs that the running write replaces, and its end. */
   #writing: { readonly absorbed: readonly Run[], readonly ended: Promise<unknown> } | undefined
-  /** Each has newer runs than the one before, and only the last one makes steps. So a long fold lets short ones pass. */
+  /** The folds in progress, ordered from old runs to new runs. Only the last fold advances, so a short fold can pass a long one. */
   #folds: Fold[] = []
   #request: Request | undefined
   /** The running step. It never rejects, and the next one has begun when it resolves. */
@@ -281,7 +281,7 @@ export class Runs implements RowSource {
     const [running, request, absorbed] = [this.#folds.at(-1), this.#request, this.#writing?.absorbed.length ?? 0]
     const free = this.#runsAbove(running)
     if (running === undefined && request !== undefined) {
-      // The end of the write starts it.
+      // A write is merging some runs. The requested fold starts when that write ends.
       if (absorbed > 0) return undefined
       this.#request = undefined
       if (free.length > 0) this.#folds.push({ output: [], inputs: [...free], request })

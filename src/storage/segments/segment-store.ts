@@ -29,7 +29,7 @@ export class SegmentStore implements SharedParts {
   readonly isReadOnly: boolean
   readonly cache = new SharedBudget<Segment>(CACHED_BYTES, segment => { segment.dropCache() })
   readonly steps = new TaskLimit(STEPS_AT_ONCE)
-  /** A node that measures its disk replaces it. */
+  /** Checks the free space before a fold writes. The default always agrees, and a node sets a check of its disk. */
   hasRoom: SharedParts['hasRoom'] = async () => true
   /** By their folders. */
   readonly #open = new Map<string, SlotRows>()

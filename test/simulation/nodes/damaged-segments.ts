@@ -7,7 +7,7 @@ import type { Slot } from './stored-segments.js'
 import type { Random } from '../random.js'
 import type { MemoryOrderedStore, StoreOp } from '../../../src/storage/index.js'
 
-/** What may happen to each kind of stored bytes. A page belongs to a small segment, and the record lists the runs. */
+/** The kinds of damage that the tests apply to each place. `page` is a page of a small segment, and `record` is the list of runs. */
 const HARMS = {
   page: ['flipped bit', 'missing', 'cut', 'key changed'],
   file: ['flipped bit', 'missing', 'cut'],

@@ -90,7 +90,7 @@ export async function cloneStore (store: MemoryOrderedStore, options: MemoryStor
   return MemoryOrderedStore.replay([...files, { ops, sync: true }], { segmentSizes: TINY, ...options })
 }
 
-/** What a crash keeps of the unsynced batches and of the files: nothing, all, and only one of the two. */
+/** The four kinds of crash. Each pair says how many unsynced batches survive, and whether unsynced files survive. */
 const CRASHES = [[0, false], [Infinity, true], [0, true], [Infinity, false]] as const
 
 /**
