@@ -22,8 +22,8 @@ export type {
   BatchOperation, Changes, Comparison, Complete, Condition, Consistency, Deleted, DeleteOptions, DeleteRangeOptions, Incremented,
   IncrementOptions, Key, KeyRange, Removable,
   KeysOptions, KeyValue, Lease, LeaseOperations, LeaseOptions, LeaseStatus, LiveEvent, LiveSubscription, Page, ReadOptions, ReadResult,
-  Row, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent, WatchOptions, WriteOptions,
-  Written
+  ReadRowOptions, Row, ScanOptions, SetOptions, Touched, Txn, TxnOperation, TxnOperationResult, TxnResult, Value, Watch, WatchEvent,
+  WatchOptions, WriteOptions, Written
 } from '../recipes/key-value.js'
 export type { BytesMirror, Mirror, MirrorOptions } from '../recipes/mirror-types.js'
 export type { Session, SessionOptions } from '../recipes/session.js'

@@ -7,7 +7,7 @@ import type { CommandSpec } from './command.js'
 /** The headings of the help with their commands, the everyday ones first. Every command belongs to exactly one heading. */
 const COMMAND_GROUPS: Readonly<Record<string, readonly CommandName[]>> = {
   'Run and check nodes': ['dev', 'start', 'status', 'members', 'ready', 'safe-to-stop', 'keygen', 'id'],
-  'Read and write keys': ['get', 'set', 'del', 'keys', 'watch', 'increment', 'txn', 'import', 'export'],
+  'Read and write keys': ['get', 'set', 'del', 'keys', 'watch', 'increment', 'touch', 'txn', 'import', 'export'],
   'Hold locks and elect leaders': ['lock', 'lock ls', 'election run', 'election leader'],
   'Schedule jobs': [
     'cron add', 'cron run', 'cron ls', 'cron history', 'cron trigger', 'cron update', 'cron pause', 'cron resume', 'cron rewind', 'cron rm'

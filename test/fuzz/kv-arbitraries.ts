@@ -25,7 +25,7 @@ const txnOp: fc.Arbitrary<TxnOp> = fc.oneof(
   fc.record({ type: type('push'), queue, id: key, value, priority: count, delay: count }, { requiredKeys: ['type', 'queue', 'value', 'priority', 'delay'] }),
   fc.record({ type: type('ack'), queue, lease: count, sequence: count }),
   fc.record({ type: type('ack'), queue, lease: count, sequence: count, result }),
-  fc.record({ type: type('replace'), key, value }),
+  fc.record({ type: type('replace'), key, value }), fc.record({ type: type('touch'), key, ttl: some }),
   fc.record({ type: type('increment'), key, by: fc.maxSafeInteger(), ttl: some, min: fc.maxSafeInteger(), max: fc.maxSafeInteger() }, { requiredKeys: ['type', 'key', 'by'] }),
   fc.record({ type: type('scan'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count, withoutValues: fc.constant(true) }, { requiredKeys: ['type', 'from', 'limit'] }),
   fc.record({ type: type('count'), from: bytesUpTo(20), to: bytesUpTo(20), limit: count }, { requiredKeys: ['type', 'from'] }),
@@ -125,7 +125,8 @@ const row: fc.Arbitrary<KvRow> = fc.record({ key, value, createRevision: count, 
 const opResult: fc.Arbitrary<TxnOpResult> = fc.oneof(
   fc.record({ type: type('push'), sequence: count, fresh: fc.boolean() }), fc.record({ type: type('ack') }),
   fc.record({ type: type('put') }), fc.record({ type: type('delete'), deleted: count }), fc.record({ type: type('append'), key }),
-  fc.record({ type: type('replace') }),
+  fc.record({ type: type('replace') }), fc.record({ type: type('touch'), touched: fc.boolean() }),
+  fc.record({ type: type('increment'), value: fc.maxSafeInteger(), ttl: some }),
   fc.record({ type: type('increment'), value: fc.maxSafeInteger() }), fc.record({ type: type('count'), count }),
   fc.record({ type: type('scan'), rows: fc.array(row, { maxLength: 3 }), more: fc.boolean() }),
   fc.record({ type: type('get'), row: fc.option(row, { nil: undefined }) }))

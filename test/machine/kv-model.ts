@@ -180,6 +180,7 @@ export class KvModel {
         return { type: 'get', row: row === undefined ? undefined : { ...row, ...(op.withoutValue === true ? { value: new Uint8Array(0) } : {}), modTime: undefined } }
       }
       case 'push': case 'ack': throw new Error('queues have models of their own')
+      case 'touch': throw new Error('this model has no clock')
       case 'append': {
         const tail = Buffer.alloc(10)
         tail.writeBigUInt64BE(BigInt(this.revision))

@@ -85,6 +85,10 @@ function run (keys: Keys, op: TxnOperation, { revision, begunAt, endedAt, append
       put(op.key, value, before?.lease, before?.end ?? (before?.lease ? undefined : endIn(op.ttl)))
       return { value }
     }
+    case 'touch':
+      if (before?.lease) throw new Refusal('InvalidArgumentError')
+      if (before !== undefined) keys.set(op.key as string, { ...before, modRevision: revision, end: endIn(op.ttl) })
+      return { touched: before !== undefined }
     case 'append': {
       // The group chooses the key, so the ledger can only check it.
       const key = appended.shift() ?? `${op.prefix as string}~`

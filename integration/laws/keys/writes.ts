@@ -33,11 +33,12 @@ const setOp = fc.tuple(key, lifetime).map(([key, life]) => ({ type: 'set' as con
 const deleteOp = key.map(key => ({ type: 'delete' as const, key }))
 const incrementOp = fc.tuple(counterKey, by, someOf({ ttl }), bounds)
   .map(([key, by, life, limits]) => ({ type: 'increment' as const, key, by, ...life, ...limits }))
+const touchOp = fc.record({ type: fc.constant('touch' as const), key, ttl })
 const deleteRangeOp = fc.tuple(fc.oneof({ arbitrary: range, weight: 6 }, fc.constant({ all: true })), someOf({ limit }))
   .map(([keys, most]) => ({ type: 'deleteRange' as const, ...keys, ...most }))
 const batchOp: fc.Arbitrary<BatchOperation> = fc.oneof(setOp, setOp, deleteOp, incrementOp)
 const txnOp: fc.Arbitrary<TxnOperation> = fc.oneof(
-  { arbitrary: batchOp, weight: 3 }, deleteRangeOp,
+  { arbitrary: batchOp, weight: 3 }, deleteRangeOp, touchOp,
   key.map(key => ({ type: 'set' as const, key, value: '', keepTtl: true })),
   key.map(key => ({ type: 'get' as const, key })),
   fc.tuple(range, someOf({ limit, keysOnly: fc.boolean() })).map(([keys, options]) => ({ type: 'scan' as const, ...keys, ...options })),
@@ -76,6 +77,7 @@ export const write = fc.oneof(
   { arbitrary: fc.record({ op: fc.oneof(setOp, setOp, setOp, deleteOp), version: fc.constantFrom('any', 'any', 'none', 'read') }), weight: 4 },
   { arbitrary: fc.record({ op: incrementOp }), weight: 2 },
   fc.record({ op: deleteRangeOp }),
+  { arbitrary: fc.record({ op: touchOp }), weight: 2 },
   fc.record({ batch: fc.array(batchOp, { minLength: 1, maxLength: 5 }) }),
   { arbitrary: fc.record({ compare: fc.array(comparison, { maxLength: 2 }), ops, otherwise: ops }), weight: 4 }
 )
@@ -100,6 +102,7 @@ export function callOf (ledger: Ledger, kv: KeyValue, drawn: DrawnWrite, options
   const call: WriteCall['call'] = async () => {
     if (op.type === 'set') return await kv.set(key, op.value, { lease: op.lease, ttl: op.ttl, ...condition, ...options })
     if (op.type === 'delete') return await kv.delete(key, { ...condition, ...options })
+    if (op.type === 'touch') return await kv.touch(key, op.ttl, options)
     if (op.type === 'deleteRange') return await kv.deleteRange({ ...without(op, 'type'), ...options })
     return await kv.increment(key, (op as { by: number }).by, { ...without(op, 'type', 'key', 'by'), ...options })
   }

@@ -10,7 +10,7 @@ import type { Client, Cluster } from '../../api/api.js'
 import type { RequestHead } from './exchange.js'
 import type { Backlog, Reply } from './reply.js'
 
-export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE'
+export type Method = 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE'
 
 /** JSON with this schema, any bytes, a stream of server-sent events, or text. */
 export type Content = z.ZodType | 'bytes' | 'events' | 'text'

@@ -15,7 +15,7 @@ import type { Exchange, Responder } from './exchange.js'
 import type { Pipeline } from './pipeline.js'
 import type { RouteUse, SendBudget } from './send-budget.js'
 
-const METHODS: readonly Method[] = ['GET', 'PUT', 'POST', 'DELETE']
+const METHODS: readonly Method[] = ['GET', 'PUT', 'POST', 'PATCH', 'DELETE']
 /** A deeper path gets no link to the description of the API, because proxies refuse long headers. */
 const MAX_LINK_DEPTH = 32
 

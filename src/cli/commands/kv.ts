@@ -37,9 +37,19 @@ const setKey: Handler = async (client, { positionals: [, key = '', value = ''], 
 
 const incrementKey: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
   const bounds = givenConditions({ min: parsed.number('min'), max: parsed.number('max') })
-  const { revision, value } = await client.increment(key, parsed.number('by'), { signal, ttl: ttlOf(parsed), ...bounds })
-  output.out(json ? toJson({ key, value, revision }) : String(value))
+  const { revision, value, ttl } = await client.increment(key, parsed.number('by'), { signal, ttl: ttlOf(parsed), ...bounds })
+  output.out(json ? toJson({ key, value, ttl, revision }) : String(value))
   return 0
+}
+
+const touchKey: Handler = async (client, { positionals: [, key = ''], ...parsed }, { signal, output, json }) => {
+  const ttl = ttlOf(parsed)
+  if (ttl === undefined) throw new UsageError('touch needs --ttl, such as --ttl 60000', parsed.command)
+  const { revision, touched } = await client.touch(key, ttl, { signal })
+  if (json) output.out(toJson({ key, touched, revision }))
+  else if (touched) output.out(`touched ${key} at revision ${revision}`)
+  else output.err(`${key} has no value`)
+  return touched ? 0 : 1
 }
 
 const getKey: Handler = async (client, parsed, { signal, output, json }) => {
@@ -209,6 +219,12 @@ export const kvCommands = {
       ...reach
     },
     run: withClient(incrementKey)
+  },
+  touch: {
+    positionals: ['NS', 'KEY'],
+    summary: 'give a key a new ttl, and keep its value (exit code 1 if there is none)',
+    options: { ttl: { type: 'string', value: 'MS', least: 1, help: 'delete the key after this time (required)' }, ...reach },
+    run: withClient(touchKey)
   },
   get: {
     positionals: ['NS', 'KEY'],

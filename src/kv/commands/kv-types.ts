@@ -53,6 +53,8 @@ export type TxnOp = KvOp | QueueOp
     readonly type: 'increment', readonly key: Uint8Array, readonly by: number, readonly ttl?: number, readonly min?: number,
     readonly max?: number
   }
+  /** Gives a key a new ttl, if it exists. It is refused for a key with a lease. */
+  | { readonly type: 'touch', readonly key: Uint8Array, readonly ttl: number }
   /** A put with which the key keeps its lease or its expiry. */
   | { readonly type: 'replace', readonly key: Uint8Array, readonly value: Uint8Array }
   /** Reads the first `limit` rows of a range, as far as they fit into {@link MAX_TXN_READ}. */
@@ -300,7 +302,9 @@ export type TxnOpResult =
   | { readonly type: 'put' }
   | { readonly type: 'replace' }
   | { readonly type: 'delete', readonly deleted: number }
-  | { readonly type: 'increment', readonly value: number }
+  /** `ttl`: the ms that the key has left. Only a stamped command has it, from command set 16 on. */
+  | { readonly type: 'increment', readonly value: number, readonly ttl?: number }
+  | { readonly type: 'touch', readonly touched: boolean }
   | { readonly type: 'scan', readonly rows: readonly KvRow[], readonly more: boolean }
   | { readonly type: 'count', readonly count: number }
   | { readonly type: 'get', readonly row: KvRow | undefined }
@@ -328,7 +332,7 @@ export type RefusalReason =
   | 'unknown-command' | 'malformed'
   | 'no-such-lease' | 'no-such-session' | 'too-many-leases' | 'lease-full' | 'too-many-keys' | 'session-full' | 'answer-forgotten'
   | 'future-revision' | 'queue-full' | 'not-held' | 'too-large' | 'too-many-ranges' | 'too-many-own-leases'
-  | 'not-a-number' | 'overflow' | 'quota-exceeded' | 'out-of-bounds' | 'held'
+  | 'not-a-number' | 'overflow' | 'quota-exceeded' | 'out-of-bounds' | 'held' | 'has-lease'
 
 /** The result of a command. */
 export type KvResult =

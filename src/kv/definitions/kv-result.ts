@@ -18,6 +18,7 @@ export type { KvResult } from '../commands/kv-types.js'
  */
 const WRITTEN = 0
 const REFUSED = 1
+const TXN = 3
 /** Flags of a taken item. */
 const HAS_ID = 1
 const HAS_KEY = 2
@@ -29,9 +30,9 @@ const RESULTS: { readonly [T in Exclude<KvAnswer['type'], 'written'>]: Codec<Ext
   },
   txn: {
     write: (out, { revision, succeeded, results }) => {
-      return out.byte(3).number(revision).flag(succeeded).list(results, one => { operationOf(one).result.write(out, one) })
+      return out.byte(TXN).number(revision).flag(succeeded).list(results, one => { operationOf(one).result.write(out, one) })
     },
-    read: { 3: input => ({ ok: true, type: 'txn', revision: input.number(), succeeded: input.flag(), results: readOpResults(input) }) }
+    read: { [TXN]: input => ({ ok: true, type: 'txn', revision: input.number(), succeeded: input.flag(), results: readOpResults(input) }) }
   },
   pushed: {
     write: (out, { revision, sequence, fresh }) => out.byte(4).number(revision).number(sequence).flag(fresh),
@@ -65,7 +66,7 @@ const OP_READERS = readersByTag<TxnOpResult>(Object.values(OPERATIONS).map(({ re
 const REASONS: readonly RefusalReason[] = [
   'unknown-command', 'malformed', 'no-such-lease', 'no-such-session', 'too-many-leases', 'lease-full', 'too-many-keys', 'session-full',
   'answer-forgotten', 'future-revision', 'queue-full', 'not-held', 'too-large', 'too-many-ranges', 'too-many-own-leases',
-  'not-a-number', 'overflow', 'quota-exceeded', 'out-of-bounds', 'held'
+  'not-a-number', 'overflow', 'quota-exceeded', 'out-of-bounds', 'held', 'has-lease'
 ]
 
 const damaged = (what: string): CodecError => new CodecError(`a result is not valid: ${what}`)
@@ -111,6 +112,13 @@ export function decodeKvResult (bytes: Uint8Array): KvResult {
   const result = read(input)
   input.end()
   return result
+}
+
+/** Returns an encoded result without the times left of its increments, which a peer of 0.8.0 cannot decode. */
+export function withoutTimesLeft (bytes: Uint8Array): Uint8Array {
+  const result = bytes[0] === TXN ? decodeKvResult(bytes) : undefined
+  if (result?.ok !== true || result.type !== 'txn' || !result.results.some(one => 'ttl' in one)) return bytes
+  return encodeKvResult({ ...result, results: result.results.map(one => 'ttl' in one ? { ...one, ttl: undefined } : one) })
 }
 
 function readShort (bytes: Uint8Array): KvResult {

@@ -7,6 +7,7 @@ import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow
 import { hasBounds, increment } from '../rules/increment.js'
 import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
 import { replace } from '../rules/replace.js'
+import { touch } from '../rules/touch.js'
 import { runDelete } from '../rules/write-row.js'
 import { ITEM_WORK, RANGE_WORK } from './definition.js'
 import type { Input } from '../commands/kv-bytes.js'
@@ -99,8 +100,23 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
       return out
     },
     read: { 10: readIncrement, 22: readBoundedIncrement },
-    result: { write: (out, sum) => out.byte(10).signed(sum.value), read: { 10: input => ({ type: 'increment', value: input.signed() }) } },
+    result: {
+      write: (out, { value, ttl }) => (ttl === undefined ? out.byte(10) : out.byte(22).number(ttl)).signed(value),
+      read: {
+        10: input => ({ type: 'increment', value: input.signed() }),
+        22: input => ({ type: 'increment', ttl: readTtl(input), value: input.signed() })
+      }
+    },
     run: increment
+  },
+  touch: {
+    // The value is of unknown size, and goes into the history again.
+    set: NEEDED_SETS.touches, work: RANGE_WORK, needsTime: true, takesSpace: true, attachesLease: false,
+    uses: (uses, { key }) => { uses.writes(key) },
+    write: (out, { key, ttl }) => out.byte(23).number(ttl).bytes(key),
+    read: { 23: input => ({ type: 'touch', ttl: readTtl(input), key: input.key() }) },
+    result: { write: (out, { touched }) => out.byte(23).flag(touched), read: { 23: input => ({ type: 'touch', touched: input.flag() }) } },
+    run: touch
   },
   replace: {
     set: NEEDED_SETS.keptExpiries, work: 1, needsTime: false, takesSpace: true, attachesLease: false,

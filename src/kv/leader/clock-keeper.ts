@@ -125,7 +125,8 @@ export class ClockKeeper {
    */
   stamp (write: PendingWrite): Uint8Array {
     const { group } = this.init
-    const stampsKeys = this.#mayMeetExpired && commandSetOf(group.status().configuration) >= NEEDED_SETS.exactExpiry
+    const keysNeedTime = this.#mayMeetExpired || (this.#firstExpiry.time !== Infinity && write.commands.some(reportsTimeLeft))
+    const stampsKeys = keysNeedTime && commandSetOf(group.status().configuration) >= NEEDED_SETS.exactExpiry
     return withStamp(write, () => {
       const { role, term, lastIndex } = group.status()
       if (role !== 'leader' || term !== this.#leading?.term) throw noStampError(group.namespace)
@@ -287,6 +288,13 @@ export function noStampError (namespace: string): NotLeaderError {
 const isTimed = (command: PendingCommand): boolean => !isPlainWrite(command.bytes) && needsTime(command.decoded)
 
 const isTimedOrOfKeys = (command: PendingCommand): boolean => isPlainWrite(command.bytes) || usesKeys(command.decoded) || isTimed(command)
+
+const reportsTimeLeft = (command: PendingCommand): boolean => !isPlainWrite(command.bytes) && increments(command.decoded)
+
+function increments (command: KvCommand): boolean {
+  if (command.type === 'session' || command.type === 'owned') return increments(innerOf(command))
+  return command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'increment')
+}
 
 /** Returns whether a command reads or writes keys that can have a ttl. */
 function usesKeys (command: KvCommand): boolean {

@@ -17,18 +17,17 @@ import { QueueMonitor } from '../leader/queue-monitor.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
 import { whenGrantApplied } from '../leader/recent-grants.js'
 import { CRON_ROWS } from '../commands/kv-types.js'
-import { isExpiredAt } from '../rules/expiry.js'
+import { dueTimeOf, ttlAt } from '../rules/expiry.js'
 import { PendingWrite } from '../../requests/protocol/pending-write.js'
 import { TicketCounter } from './ticket-counter.js'
 import type { Deadlines } from '../../base/async/signals.js'
 import type { Share } from '../../scheduling/scheduler.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
 import type { OriginNote } from '../leader/downtime.js'
-import type { KvRow } from '../commands/kv-types.js'
 import type { WorkReading } from '../leader/work-reading.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { RequestOptions } from '../../requests/protocol/leader-call.js'
-import type { RequiredFreshness } from '../../requests/protocol/queries.js'
+import type { RequiredFreshness, RowWithTtl } from '../../requests/protocol/queries.js'
 import type { CronScheduler } from '../../recipes/cron/scheduler.js'
 import type { ReadKeys } from './expiry-wait.js'
 import type { FreshStateInit, OpenState } from './fresh-state.js'
@@ -267,9 +266,15 @@ export class LocalKv {
 }
 
 /** Returns a row as a program sees it, which is not at all once it has expired. */
-export function presentRow ({ kv, expiredAt }: Pick<ReadableKv, 'expiredAt' | 'kv'>, key: Uint8Array): KvRow | undefined {
+export function presentRow (
+  { kv, clock, expiredAt }: Pick<ReadableKv, 'clock' | 'expiredAt' | 'kv'>, key: Uint8Array, withTtl = false
+): RowWithTtl | undefined {
   const row = kv.rowNow(key)
-  return row === undefined || expiredAt === undefined || !isExpiredAt({ row: name => kv.rowNow(name) }, row, expiredAt) ? row : undefined
+  if (row === undefined || (expiredAt === undefined && !withTtl)) return row
+  const due = dueTimeOf({ row: name => kv.rowNow(name) }, row)
+  if (due === undefined) return row
+  if (expiredAt !== undefined && due <= expiredAt) return undefined
+  return withTtl ? { ...row, ttl: ttlAt(due, clock.time()) } : row
 }
 
 function readableOf ({ state, feed, tickets, time }: OpenKv, age: () => number): ReadableKv {

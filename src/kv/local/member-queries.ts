@@ -104,7 +104,7 @@ export class MemberQueries {
       sender?.check()
       // Read before the row, in the same turn: the row then includes everything up to this revision.
       const { revision } = kv
-      return { row: presentRow(readable, query.key), revision, age }
+      return { row: presentRow(readable, query.key, query.ttls), revision, age }
     },
     rowsOf: async (query, options, sender) => {
       const readable = await this.init.kv.readable(query, options, query.keys)
@@ -113,7 +113,7 @@ export class MemberQueries {
       const { group } = this.init.member
       const read = (): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> => {
         this.#checkStillOpen(group)
-        return this.#rowsOf(query.keys, readable)
+        return this.#rowsOf(query, readable)
       }
       const { rows, revision } = await (query.keys.length <= FEW_ITEMS ? read() : this.#pausingReads.run(read))
       this.#checkStillOpen(group)
@@ -354,7 +354,7 @@ export class MemberQueries {
   }
 
   /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
-  async #rowsOf (keys: readonly Uint8Array[], readable: ReadableKv): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
+  async #rowsOf ({ keys, ttls }: Query<'rowsOf'>, readable: ReadableKv): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
     const { share } = this.init
     if (share.isOver) await this.#turn()
     // Read before the rows: they then include everything up to this revision.
@@ -363,7 +363,7 @@ export class MemberQueries {
     let bytes = 0
     for (const key of keys) {
       if (mayPauseAt(rows.length) && share.isOver) await this.#turn()
-      const row = presentRow(readable, key)
+      const row = presentRow(readable, key, ttls)
       bytes += row?.value.byteLength ?? 0
       if (rows.length > 0 && bytes > PAGE_BYTES) break
       rows.push(row)

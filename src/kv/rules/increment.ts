@@ -1,6 +1,7 @@
 import { utf8Bytes } from '../../base/bytes.js'
+import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { dueIn } from './clock.js'
-import { dueTimeOf, setDueTime } from './expiry.js'
+import { dueTimeOf, setDueTime, ttlAt } from './expiry.js'
 import { putKey } from './write-row.js'
 import type { KvRow, OpOf, OutcomeOf } from '../commands/kv-types.js'
 import type { TxnRun } from './txn.js'
@@ -36,6 +37,9 @@ export function increment (txn: TxnRun, { key, by, ttl, min = -Infinity, max = I
   const kept = row === undefined ? undefined : dueTimeOf(view, row)
   const refusal = putKey(view, { key, value: utf8Bytes(String(value)), lease }, context)
   if (refusal !== undefined) return refusal
-  setDueTime(view, key, kept ?? (ttl === undefined || lease !== 0 ? undefined : dueIn(view, context, ttl)), context)
-  return { type: 'increment', value }
+  const due = kept ?? (ttl === undefined || lease !== 0 ? undefined : dueIn(view, context, ttl))
+  setDueTime(view, key, due, context)
+  if (due === undefined || context.stamp === undefined || !hasSet(context, NEEDED_SETS.timeLeft)) return { type: 'increment', value }
+  // The due time is a millisecond late, and the result must not exceed the ttl that was given.
+  return { type: 'increment', value, ttl: ttlAt(due - 1, context.stamp.now) }
 }

@@ -57,7 +57,8 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
   for (const op of ops) {
     if (mayPauseAt(results.length)) yield
     if (harmsTicket(view, op, context, ops)) return { ok: false, reason: 'held' }
-    if (op.type === 'get' || op.type === 'delete' || op.type === 'increment' || op.type === 'replace') dropIfExpired(view, op.key, context)
+    // A put does that itself, and the key of a push is no row.
+    if (op.type !== 'put' && op.type !== 'push' && 'key' in op) dropIfExpired(view, op.key, context)
     run.position = results.length
     const running = ruleOf(op).run(run, op)
     const result = isSteps(running) ? yield * running : running
@@ -154,15 +155,19 @@ export class TxnRun {
   }
 
   /**
-   * Limits the bytes that a transaction reads. Every member keeps the result in memory, so reading one large value ten thousand times would
-   * stop them all, and again at each replay.
+   * Counts the bytes of a row, and returns whether they are within the limit. Every member keeps the result in memory, so reading one large
+   * value ten thousand times would stop them all, and again at each replay.
    */
+  mayRead (row: KvRow | undefined): boolean {
+    const first = this.#read === 0
+    if (row !== undefined) this.#read += row.key.length + row.value.length
+    return first || this.#read <= MAX_TXN_READ
+  }
+
   get ({ key, withoutValue }: OpOf<'get'>): OutcomeOf<'get'> {
     const found = this.view.row(key)
     const row = found !== undefined && withoutValue === true ? { ...found, value: NO_VALUE } : found
-    const first = this.#read === 0
-    if (row !== undefined) this.#read += row.key.length + row.value.length
-    return this.#read > MAX_TXN_READ && !first ? 'too-large' : { type: 'get', row }
+    return this.mayRead(row) ? { type: 'get', row } : 'too-large'
   }
 
   * deleteRange (op: OpOf<'delete-range'>): Steps<OutcomeOf<'delete'>> {

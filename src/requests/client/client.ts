@@ -161,7 +161,9 @@ export class Client extends AdminHandle implements ClientApi {
       return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), write, { namespace, peer })
     }
     const { absorbed: absorbedRevision, claims, needsVersion, outgoing = new OutgoingWrite() } = options ?? {}
-    const propose = { command: command as Uint8Array<ArrayBuffer>, kv, absorbedRevision, needsVersion, ...claimsField(claims) }
+    const propose = {
+      command: command as Uint8Array<ArrayBuffer>, kv, absorbedRevision, needsVersion, readsTimeLeft: true, ...claimsField(claims)
+    }
     return this.#requests.request(what, { propose }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
       clusterId: options?.clusterId, outgoing,

@@ -5,7 +5,7 @@ import type { WindowLimits } from '../../scheduling/work-window.js'
 import type { Answer, Query, QueryType, RequiredFreshness } from '../protocol/queries.js'
 import type { AskOptions } from './handle-context.js'
 
-type Shared = RequiredFreshness & Pick<AskOptions, 'timeoutMs' | 'peer' | 'signal'>
+type Shared = RequiredFreshness & Pick<Query<'row'>, 'ttls'> & Pick<AskOptions, 'timeoutMs' | 'peer' | 'signal'>
 
 export type SendRead = <K extends QueryType>(query: Query<K>, options?: AskOptions) => Promise<Answer<K>>
 /** Resolves with the index of the barrier. */
@@ -61,11 +61,11 @@ export class GatheredReads {
     return backlog.call(undefined, { kind: String(timeoutMs), options: { timeoutMs, peer }, signal })
   }
 
-  #askRow ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions): Promise<Answer<'row'>> {
+  #askRow ({ key, consistency, maxAge, ttls }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions): Promise<Answer<'row'>> {
     const backlog = this.#keys[atPeer(consistency, peer)] ??= this.#makeKeys()
-    const isPlain = timeoutMs === undefined && peer === undefined && consistency !== 'bounded'
-    const kind = isPlain ? '' : `${maxAge} ${timeoutMs} ${String(peer)}`
-    return backlog.call(key, { kind, options: { consistency, maxAge, timeoutMs, peer }, size: key.byteLength, signal })
+    const isPlain = timeoutMs === undefined && peer === undefined && consistency !== 'bounded' && ttls === undefined
+    const kind = isPlain ? '' : `${maxAge} ${timeoutMs} ${String(peer)} ${ttls}`
+    return backlog.call(key, { kind, options: { consistency, maxAge, ttls, timeoutMs, peer }, size: key.byteLength, signal })
   }
 
   #makeKeys (): Backlog<Uint8Array, Shared, Answer<'row'>> {
@@ -73,12 +73,12 @@ export class GatheredReads {
       window: KEYS_WINDOW,
       maxCalls: MAX_KEYS,
       mayGrowTo: bytes => bytes <= MAX_KEY_BYTES,
-      send: async (keys, { consistency, maxAge, timeoutMs, peer, signal }, settle) => {
+      send: async (keys, { consistency, maxAge, ttls, timeoutMs, peer, signal }, settle) => {
         const options = { signal, timeoutMs, peer }
-        if (keys.length === 1) return [await this.sendQuery({ type: 'row', key: keys[0], consistency, maxAge }, options)]
+        if (keys.length === 1) return [await this.sendQuery({ type: 'row', key: keys[0], consistency, maxAge, ttls }, options)]
         // Large values take several responses. Each goes to its callers at once, who may then drop it.
         for (let left = keys; left.length > 0;) {
-          left = left.slice(await this.#readPage({ type: 'rowsOf', keys: left, consistency, maxAge }, options, settle))
+          left = left.slice(await this.#readPage({ type: 'rowsOf', keys: left, consistency, maxAge, ttls }, options, settle))
         }
         return []
       }

@@ -6,8 +6,9 @@ import { withSummary } from '../../base/print-as.js'
 import { singleUse } from '../../wire/command/single-use.js'
 import { checkNoOptions, checkNumber, checkOptions, checkSignal, toBytes, withOwnBytes } from '../../base/arguments.js'
 import {
-  checkHeld, checkLease, checkWrite, deletedBy, encode, listedKey, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
-  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withCounterKey
+  checkHeld, checkLease, checkWrite, deletedBy, encode, listedKey, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveRow,
+  resolveScan, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTouch, toTxn,
+  withCounterKey
 } from './kv-operations.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { checkCount, checkTopic } from '../../api/kv-limits.js'
@@ -48,7 +49,8 @@ import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
   ReadOptions, ReadResult, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
 } from '../../recipes/key-value.js'
-import type { Incremented, IncrementOptions } from '../../api/api.js'
+import type { Duration } from '../../base/values.js'
+import type { Incremented, IncrementOptions, ReadRowOptions, Touched } from '../../api/api.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 import type { ClaimedLease, Holding, OfGroup } from '../../recipes/shared/granting-group.js'
 import type { NamedBarrier } from '../../recipes/lock/barrier.js'
@@ -84,7 +86,7 @@ const RESTARTED_LISTS = 8
 export abstract class KvHandle implements KeyValue, Recipes {
   static {
     traceCalls(this.prototype, {
-      except: ['batch', 'delete', 'get', 'getText', 'increment', 'publish', 'read', 'scan', 'set', 'txn']
+      except: ['batch', 'delete', 'get', 'getText', 'increment', 'publish', 'read', 'scan', 'set', 'touch', 'txn']
     })
   }
 
@@ -142,7 +144,13 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async increment (key: Key, by?: number, options?: IncrementOptions): Promise<Incremented> {
     const { revision, results: [result] } = await this.#transact('increment', toIncrement(key, by, options), options)
     if (result?.type !== 'increment') throw unreadableResult('it has no number')
-    return { revision, value: result.value }
+    const { type: _type, ...counter } = result
+    return { revision, ...counter }
+  }
+
+  async touch (key: Key, ttl: Duration, options?: WriteOptions): Promise<Touched> {
+    const { revision, results: [result] } = await this.#transact('touch', toTouch(key, ttl, options), options)
+    return { revision, touched: result?.type === 'touch' && result.touched }
   }
 
   async delete (key: Key, options?: DeleteOptions): Promise<Deleted> {
@@ -183,7 +191,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
-    return (await this.read(key, options)).row?.value
+    return (await this.ask({ type: 'row', key: toKey(key), ...resolveRead(options) }, this.askOptions(options))).row?.value
   }
 
   async getText (key: Key, options?: ReadOptions): Promise<string | undefined> {
@@ -191,10 +199,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return value === undefined ? undefined : toText(value)
   }
 
-  async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
-    const bytes = toKey(key)
-    const { consistency, maxAge } = resolveRead(options)
-    return await this.ask({ type: 'row', key: bytes, consistency, maxAge }, this.askOptions(options))
+  async read (key: Key, options?: ReadRowOptions): Promise<ReadResult> {
+    return await this.ask({ type: 'row', key: toKey(key), ...resolveRow(options) }, this.askOptions(options))
   }
 
   async keys (options?: KeysOptions): Promise<string[]> {

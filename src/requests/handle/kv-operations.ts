@@ -19,7 +19,7 @@ import { toQueueOp } from '../../recipes/queue/queue-operations.js'
 import { showKey } from '../../api/validate.js'
 import type {
   BatchOperation, Comparison, Condition, Consistency, DeleteOptions, DeleteRangeOptions, IncrementOptions, KeyRange, KeysOptions,
-  ReadOptions, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, WriteOptions
+  ReadOptions, ReadRowOptions, ScanOptions, SetOptions, Txn, TxnOperation, TxnOperationResult, TxnResult, WriteOptions
 } from '../../api/api.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { RequiredFreshness } from '../protocol/queries.js'
@@ -43,6 +43,7 @@ const versionKeys = ['version']
 const boundKeys = ['min', 'max'] as const
 const setKeys = ['version', 'lease', 'ttl', ...writeKeys]
 const readKeys = ['consistency', 'maxAge', 'barrier', 'peer', 'signal']
+const rowKeys = ['ttls', ...readKeys]
 /** Freshness of reads without options. Most reads have none, so they share this object. */
 const DEFAULT_READ = freshness({})
 
@@ -104,6 +105,11 @@ function onlyKey (parts: ReadonlyArray<{ readonly key: Uint8Array }>): string | 
 export function toIncrement (key: unknown, by: unknown, options: IncrementOptions = {}): TxnCommand {
   checkOptions(options, ['ttl', ...boundKeys, ...writeKeys], 'the options of increment')
   return { type: 'txn', compare: [], then: [increment(key, by, options, 'increment')], else: [] }
+}
+
+export function toTouch (key: unknown, ttl: unknown, options?: WriteOptions): TxnCommand {
+  checkWrite(options, 'touch')
+  return { type: 'txn', compare: [], then: [touch(key, ttl, 'touch')], else: [] }
 }
 
 /** Returns a transaction even if nothing is compared, because its result tells whether the key existed. */
@@ -198,6 +204,15 @@ export function resolveRead (options?: ReadOptions): RequiredFreshness {
   return freshness(options)
 }
 
+/** Checks the options of `read`, which has one more than `get`. */
+export function resolveRow (options?: ReadRowOptions): RequiredFreshness & { readonly ttls?: true } {
+  if (options === undefined) return DEFAULT_READ
+  checkOptions(options, rowKeys, 'the options of a read')
+  return { ...freshness(options), ...ttlsOf(options) }
+}
+
+const ttlsOf = ({ ttls }: ReadRowOptions): { ttls?: true } => checkBoolean(ttls, false, 'ttls') ? { ttls: true } : {}
+
 function freshness ({ consistency, maxAge, barrier }: ReadOptions): RequiredFreshness {
   const found = {
     consistency: resolveConsistency(consistency),
@@ -235,7 +250,7 @@ export function resolveScan (options: ScanOptions = {}): ResolvedScan {
     limit: checkNumber(options.limit, PAGE, 'limit', { min: 1, max: MAX_PAGE, integer: true }),
     keysOnly: checkBoolean(options.keysOnly, false, 'keysOnly'),
     reverse,
-    ...(checkBoolean(options.ttls, false, 'ttls') ? { ttls: true } : {})
+    ...ttlsOf(options)
   }
 }
 
@@ -308,6 +323,9 @@ function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
     case 'get':
       checkOptions(op, ['type', 'key'], what)
       return { type: 'get', key: toKey(op.key) }
+    case 'touch':
+      checkOptions(op, ['type', 'key', 'ttl'], what)
+      return touch(op.key, op.ttl, what)
     case 'scan': {
       checkOptions(op, ['type', ...rangeKeys, 'limit', 'keysOnly'], what)
       const withoutValues = checkBoolean(op.keysOnly, false, `keysOnly of ${what}`)
@@ -329,7 +347,7 @@ function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
       }
     default:
       return batchOp(op, what, `${what} must be of type "set", "delete", "get", "scan", "count", "increment", "deleteRange", ` +
-        '"append", "push" or "ack"')
+        '"touch", "append", "push" or "ack"')
   }
 }
 
@@ -367,6 +385,12 @@ function increment (key: unknown, by: unknown, options: Pick<IncrementOptions, '
   const { min = -Infinity, max = Infinity } = bounds
   if (min > max) throw new InvalidArgumentError(`min of ${what} is ${min}, which is above its max of ${max}: correct one of them`)
   return { type: 'increment', key: toKey(key), by: amount, ...ttlOf(options.ttl), ...bounds }
+}
+
+function touch (key: unknown, given: unknown, what: string): OpOf<'touch'> {
+  const { ttl } = ttlOf(given)
+  if (ttl === undefined) throw new InvalidArgumentError(`${what} needs a ttl, such as 60000 or "1m"`)
+  return { type: 'touch', key: toKey(key), ttl }
 }
 
 const targets = { version: 'version', createRevision: 'create', modRevision: 'mod', lease: 'lease', counter: 'counter' } as const
@@ -412,7 +436,7 @@ function readOp (result: TxnOpResult, op: TxnOp): TxnOperationResult {
   if (result.type !== (op.type === 'delete-range' ? 'delete' : op.type)) throw unreadableResult(`"${result.type}" for "${op.type}"`)
   switch (result.type) {
     case 'put': case 'replace': return { type: 'set' }
-    case 'increment': case 'count': return result
+    case 'increment': case 'touch': case 'count': return result
     case 'scan': return { ...result, rows: result.rows.map(copyOfRow) }
     case 'delete': return { type: op.type === 'delete-range' ? 'deleteRange' : 'delete', deleted: result.deleted }
     case 'push': case 'ack': return result

@@ -28,7 +28,7 @@ import { FailedMemberError } from '../protocol/retry.js'
 import { memberId } from '../../wire/index.js'
 import { idRefusal } from './recent-writes.js'
 import { isValidId } from './write-notes.js'
-import { fitResults, WriteChecks } from './write-checks.js'
+import { fitResults, forOlderPeer, WriteChecks } from './write-checks.js'
 import { DAMAGED } from '../../member/damage/comparison.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { LeaveOptions } from './leaving.js'
@@ -510,7 +510,7 @@ async function proposeToKv ({ host, by }: Call, body: Body<'propose'>, options: 
   const leaseOwner = checks.grantsLease ? access.ownerFor(by) : undefined
   const isPlain = leaseOwner === undefined && claims === undefined && absorbed === undefined
   const done = await host.writes.propose(write, true, isPlain ? options : { leaseOwner, claims: claims?.list, absorbed, ...options })
-  return answerToWrite(host, fitResults(done))
+  return answerToWrite(host, fitResults(body.readsTimeLeft === true ? done : forOlderPeer(done)))
 }
 
 function answerToWrite (host: RequestHost, { index, result, refused, isRecorded }: Proposed): Answer {

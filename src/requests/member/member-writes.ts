@@ -118,7 +118,10 @@ export class MemberWrites {
         const once = id === undefined || write.refused.length === 0 ? id : { ...id, leftOut: bothRefused(id.leftOut, write.refused) }
         const { absorbed: absorbedRevision, claims, needsVersion } = options
         const round = once && (copies?.round ?? options.round)
-        return { propose: { command: write.bytes, kv, once, round, absorbedRevision, needsVersion, withoutOffer, ...claimsField(claims) } }
+        const command = write.bytes
+        return {
+          propose: { command, kv, once, round, absorbedRevision, needsVersion, withoutOffer, readsTimeLeft: true, ...claimsField(claims) }
+        }
       },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)

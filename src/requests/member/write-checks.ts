@@ -4,6 +4,8 @@ import { grantsLease, leasesGivenUp, leasesOf, rightsForCommand, withoutFutureLe
 import { LeaseRights, MAX_ATTACHED_LEASES } from '../../access/lease-rights.js'
 import { checkKvCommand } from '../../api/kv-limits.js'
 import { encodeKvCommand, isBundle, MAX_BUNDLE_BYTES } from '../../kv/index.js'
+import { decodeBundle, encodeBundle } from '../../kv/commands/bundle.js'
+import { withoutTimesLeft } from '../../kv/definitions/kv-result.js'
 import { checkResults, PendingWrite } from '../protocol/pending-write.js'
 import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { Proposed } from '../protocol/proposed.js'
@@ -172,4 +174,10 @@ export function fitResults (proposed: Proposed): Proposed {
     bytes += byteLength
     return undefined
   })
+}
+
+/** Returns the results of a write in the form that a peer of 0.8.0 can decode. */
+export function forOlderPeer (proposed: Proposed): Proposed {
+  const { result } = proposed
+  return { ...proposed, result: isBundle(result) ? encodeBundle(decodeBundle(result).map(withoutTimesLeft)) : withoutTimesLeft(result) }
 }

@@ -31,7 +31,7 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
     'or compare such a key as a counter: nothing was written. Set the key to a smaller number'),
   'out-of-bounds': () => outOfBounds('An increment would pass its min or max'),
   'quota-exceeded': () => quotaExceeded('delete data, or have an admin raise the quota'),
-  'too-large': () => new TooLargeError('The transaction reads more than fits into one response, or acknowledges ' +
+  'too-large': () => new TooLargeError('The transaction reads or touches more than fits into one response, or acknowledges ' +
     'more bytes of items than queues can keep in one step: do less at a time'),
   'session-full': () => new BusyError('The session has the maximum number of unfinished writes: wait for some of them'),
   'answer-forgotten': () => new UnknownOutcomeError('This write was received before, and its result is no longer stored: ' +
@@ -40,6 +40,8 @@ const refusals: Readonly<Record<RefusalReason, () => RaftMeshError>> = {
   'queue-full': () => new BusyError('The queue is full: wait until items are acknowledged, or discard dead letters'),
   held: () => new InvalidArgumentError('The key of a lock, a permit, a leadership or a double barrier ends only with its lease, and ' +
     'cannot be written or deleted: nothing was changed. Let its holder release it, or revoke its lease'),
+  'has-lease': () => new InvalidArgumentError('Cannot touch a key that has a lease, because it ends with that lease: ' +
+    'nothing was changed. Renew the lease, or set the key again with a ttl'),
   'not-held': () => new LockLostError('The caller does not hold it (any more): somebody else may have it')
 }
 

@@ -73,13 +73,16 @@ interface SetAnswers { readonly answers: readonly WaitAnswer[], readonly quiet?:
 
 /** All requests that a namespace serves without writing to its log, with their results. */
 export interface Queries {
-  row: { asks: RequiredFreshness & { readonly key: Uint8Array }, answer: Freshness & { readonly row: KvRow | undefined } }
+  row: {
+    asks: RequiredFreshness & { readonly key: Uint8Array, readonly ttls?: true }
+    answer: Freshness & { readonly row: RowWithTtl | undefined }
+  }
   /** The rows of many keys. A key that the caller may not read is refused alone. The answer may end before the last key. */
   rowsOf: {
-    asks: RequiredFreshness & { readonly keys: readonly Uint8Array[] }
+    asks: RequiredFreshness & { readonly keys: readonly Uint8Array[], readonly ttls?: true }
     answer: Freshness & {
       /** Those of the first keys that were not refused: at least one. */
-      readonly rows: ReadonlyArray<KvRow | undefined>
+      readonly rows: ReadonlyArray<RowWithTtl | undefined>
       readonly refused: readonly RefusedItem[]
     }
   }

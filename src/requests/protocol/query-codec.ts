@@ -6,7 +6,7 @@ import { copyOf, isBefore } from '../../base/bytes.js'
 import { claimsField } from '../../base/lease-claim.js'
 import { decodeJumps, encodeJumps } from '../../kv/commands/jumps.js'
 import type { Answer, Freshness, Query, QueryType, RequiredFreshness, RowWithTtl, WaitType } from './queries.js'
-import type { KvChange, KvEvent, KvRow } from '../../kv/commands/kv-types.js'
+import type { KvChange, KvEvent } from '../../kv/commands/kv-types.js'
 import type { KeySpan } from '../../machine/types.js'
 import type { Freshness as WireFreshness, Got, Request, RequestBody, Response, Row, RowChange, Wait, WaitAnswer } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -30,8 +30,8 @@ const EMPTY = new Uint8Array(0)
 const MAX_UINT32 = 2 ** 32 - 1
 
 const row: QueryCodec<'row'> = {
-  encodeRequest: query => ({ get: { key: query.key as Bytes, ...encodeRequiredFreshness(query) } }),
-  decodeRequest: ({ get }) => get === undefined ? undefined : { type: 'row', key: get.key, ...decodeRequiredFreshness(get) },
+  encodeRequest: query => ({ get: { key: query.key as Bytes, ttls: query.ttls, ...encodeRequiredFreshness(query) } }),
+  decodeRequest: ({ get }) => get && { type: 'row', key: get.key, ...ttlsField(get.ttls), ...decodeRequiredFreshness(get) },
   encodeResponse: ({ row, revision, age }) => ({
     got: { freshness: encodeFreshness({ revision, age }), ...encodeGot(row) }
   }),
@@ -42,9 +42,9 @@ const row: QueryCodec<'row'> = {
 }
 
 const rowsOf: QueryCodec<'rowsOf'> = {
-  encodeRequest: query => ({ getMany: { keys: query.keys as Bytes[], ...encodeRequiredFreshness(query) } }),
+  encodeRequest: query => ({ getMany: { keys: query.keys as Bytes[], ttls: query.ttls, ...encodeRequiredFreshness(query) } }),
   decodeRequest: ({ getMany }) => {
-    return getMany === undefined ? undefined : { type: 'rowsOf', keys: getMany.keys, ...decodeRequiredFreshness(getMany) }
+    return getMany && { type: 'rowsOf', keys: getMany.keys, ...ttlsField(getMany.ttls), ...decodeRequiredFreshness(getMany) }
   },
   encodeResponse: ({ rows, refused, revision, age }) => ({
     gotMany: { values: rows.map(encodeGot), refused: [...refused], freshness: encodeFreshness({ revision, age }) }
@@ -334,23 +334,19 @@ function decodeFreshness (freshness: WireFreshness | undefined): Freshness {
   return { revision: freshness?.revision ?? 0, age: freshness?.ageMs ?? Infinity }
 }
 
-function encodeGot (row: KvRow | undefined): Got {
+function encodeGot (row: RowWithTtl | undefined): Got {
   return row === undefined ? { found: false, value: EMPTY } : { found: true, value: row.value as Bytes, facts: factsOf(row) }
 }
 
-function decodeGot ({ found, value, facts }: Got, key: Uint8Array): KvRow | undefined {
+function decodeGot ({ found, value, facts }: Got, key: Uint8Array): RowWithTtl | undefined {
   return found ? readRow({ key: key as Bytes, value, facts }) : undefined
 }
 
-function factsOf ({ createRevision, modRevision, version, lease, modTime }: KvRow): NonNullable<Row['facts']> {
-  return { createRevision, modRevision, version, lease, ...(modTime === undefined ? {} : { modTime }) }
+function factsOf ({ createRevision, modRevision, version, lease, modTime, ttl }: RowWithTtl): NonNullable<Row['facts']> {
+  return { createRevision, modRevision, version, lease, ...modTime !== undefined && { modTime }, ...ttl !== undefined && { ttlMs: ttl } }
 }
 
-function writeRow (row: RowWithTtl): Row {
-  const facts = factsOf(row)
-  if (row.ttl !== undefined) facts.ttlMs = row.ttl
-  return { key: row.key as Bytes, value: row.value as Bytes, facts }
-}
+function writeRow (row: RowWithTtl): Row { return { key: row.key as Bytes, value: row.value as Bytes, facts: factsOf(row) } }
 
 function readRow ({ key, value, facts }: Row): RowWithTtl {
   if (facts === undefined) throw new UnavailableError('A peer sent a row without its revisions: it may run an incompatible version')

@@ -16,7 +16,9 @@ import { unreadableResult } from '../../../requests/protocol/kv-results.js'
 import { json, Reply } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Preconditions } from '../preconditions.js'
-import type { Client, Comparison, Incremented, IncrementOptions, Row, TxnOperation, TxnResult } from '../../../api/api.js'
+import type {
+  Client, Comparison, Duration, Incremented, IncrementOptions, Row, TxnOperation, TxnResult, Written
+} from '../../../api/api.js'
 import type { RequestHead } from '../exchange.js'
 import type { ReplyHeaders } from '../reply.js'
 
@@ -70,7 +72,22 @@ async function increment (call: NamespaceCall, by: number, options: Pick<Increme
   if (isUnconditional(conditions)) return await call.client.increment(key, by, { ...options, signal: call.signal })
   const { revision, results: [result] } = await writeIf(call, conditions, key, { type: 'increment', key, by, ...options })
   if (result?.type !== 'increment') throw unreadableResult('it has no number')
-  return { revision, value: result.value }
+  return { revision, value: result.value, ttl: result.ttl }
+}
+
+async function touch (call: NamespaceCall, ttl: Duration): Promise<Written> {
+  const key = keyOf(call)
+  const conditions = preconditionsOf(call.request)
+  const operation = { type: 'touch', key, ttl } as const
+  const { revision, results: [result] } = await (isUnconditional(conditions)
+    ? call.client.txn({ then: [operation] }, { signal: call.signal })
+    : writeIf(call, conditions, key, operation))
+  if (result?.type !== 'touch' || !result.touched) throw noKey(call, key)
+  return { revision }
+}
+
+function noKey ({ namespace }: NamespaceCall, key: Uint8Array): NotFoundError {
+  return new NotFoundError(`There is no key ${showKey(key)} in ${namespace}`)
 }
 
 function respondWithValue (row: Row, request: RequestHead): Reply {
@@ -91,7 +108,7 @@ export const kvEndpoints: readonly Endpoint[] = [
       const key = keyOf(call)
       const { query: { consistency, maxAge }, signal } = call
       const { row } = await call.client.read(key, { consistency, maxAge, signal })
-      if (row === undefined) throw new NotFoundError(`There is no key ${showKey(key)} in ${call.namespace}`)
+      if (row === undefined) throw noKey(call, key)
       return respondToRead(call.request, row.modRevision, () => respondWithValue(row, call.request))
     }
   }),
@@ -131,13 +148,31 @@ export const kvEndpoints: readonly Endpoint[] = [
     }),
     headers: writeConditions,
     answers: {
-      200: { description: 'The key is written', body: writtenSchema.extend({ value: z.int().describe('The new number') }) },
+      200: {
+        description: 'The key is written',
+        body: writtenSchema.extend({
+          value: z.int().describe('The new number'), ttl: z.int().optional().describe('The ms that the key has left, if it has a ttl')
+        })
+      },
       409: { description: 'The result would pass min or max (OutOfBoundsError). Nothing was written' },
       412: conflict
     },
     handle: async call => {
       const { increment: by, ttl, min, max } = call.query
       const done = await increment(call, by, { ttl, ...givenConditions({ min, max }) })
+      return json(done, 200, { etag: etagOf(done.revision) })
+    }
+  }),
+  namespaceEndpoint({
+    method: 'PATCH',
+    path: '/v1/kv/{key*}',
+    tag,
+    summary: 'Touch a key: give it a new ttl. It keeps its value and its version, and gets a new ETag',
+    query: z.strictObject({ ttl: keyTtlSchema.unwrap().describe('Delete the key after this time: ms, or a duration such as 10s') }),
+    headers: writeConditions,
+    answers: { 200: { description: 'The key is touched', body: writtenSchema }, 412: conflict },
+    handle: async call => {
+      const done = await touch(call, call.query.ttl)
       return json(done, 200, { etag: etagOf(done.revision) })
     }
   }),

@@ -48,6 +48,7 @@ const operation = z.discriminatedUnion('type', [
   }),
   z.strictObject({ type: z.literal('delete'), ...key }),
   z.strictObject({ type: z.literal('get'), ...key }),
+  z.strictObject({ type: z.literal('touch'), ...key, ttl: keyTtlSchema.unwrap() }),
   z.strictObject({
     type: z.literal('deleteRange'),
     ...bytesSchema('prefix', 'Delete all keys that begin with this'),
@@ -70,6 +71,8 @@ const result = z.object({
   more: z.boolean().optional().describe('Whether the range of a scan has further rows'),
   count: z.int().optional(),
   value: z.int().optional().describe('The number after an increment'),
+  ttl: z.int().optional().describe('The ms that the key of an increment has left, if it has a ttl'),
+  touched: z.boolean().optional().describe('Whether the key of a touch exists'),
   ...pushedSchema.partial().shape,
   ...bytesSchema('key', 'Key that was appended')
 })
@@ -104,6 +107,7 @@ const CONVERTERS: { readonly [T in TxnOperation['type']]: (given: Extract<Given,
   ack: op => ({ type: 'ack', item: op.item, result: optionalBytes(op, 'result') }),
   delete: op => ({ type: 'delete', key: openKey(op, 'key') }),
   get: op => ({ type: 'get', key: openKey(op, 'key') }),
+  touch: op => ({ type: 'touch', key: openKey(op, 'key'), ttl: op.ttl }),
   deleteRange: op => ({
     type: 'deleteRange', prefix: (op.all === true ? optionalBytes : openKey)(op, 'prefix'), all: op.all, limit: op.limit
   }),

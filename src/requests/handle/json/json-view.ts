@@ -33,6 +33,7 @@ export function jsonView<T, Input> (
     deleteRange: kv.deleteRange.bind(kv),
     increment: kv.increment.bind(kv),
     keys: kv.keys.bind(kv),
+    touch: kv.touch.bind(kv),
     set: async (key, value, options) => {
       const own = toKey(key)
       return await order.send(codec.encode(value, valueOf(own), own), {

@@ -1842,6 +1842,7 @@ export interface Propose {
   needsVersion?: number
   round?: number
   withoutOffer?: boolean
+  readsTimeLeft?: boolean
 }
 
 export namespace Propose {
@@ -1876,6 +1877,10 @@ export namespace Propose {
 
     if (obj.withoutOffer != null) {
       w.varint(64, obj.withoutOffer ? 1 : 0)
+    }
+
+    if (obj.readsTimeLeft != null) {
+      w.varint(72, obj.readsTimeLeft ? 1 : 0)
     }
   }
 
@@ -1919,6 +1924,10 @@ export namespace Propose {
           obj.withoutOffer = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
+        case 9: {
+          obj.readsTimeLeft = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
       }
     }
 
@@ -1943,6 +1952,7 @@ export namespace Propose {
     if (obj.needsVersion != null) bytes += 10
     if (obj.round != null) bytes += 10
     if (obj.withoutOffer != null) bytes += 10
+    if (obj.readsTimeLeft != null) bytes += 10
     return bytes
   }
 
@@ -2593,6 +2603,7 @@ export interface Get {
   key: Uint8Array
   consistency: Consistency
   maxAgeMs?: number
+  ttls?: boolean
 }
 
 export namespace Get {
@@ -2607,6 +2618,10 @@ export namespace Get {
 
     if (obj.maxAgeMs != null) {
       w.varint(24, obj.maxAgeMs >>> 0)
+    }
+
+    if (obj.ttls != null) {
+      w.varint(32, obj.ttls ? 1 : 0)
     }
   }
 
@@ -2630,6 +2645,10 @@ export namespace Get {
           obj.maxAgeMs = (reader.varint ?? reader.wrongType()) >>> 0
           break
         }
+        case 4: {
+          obj.ttls = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
       }
     }
 
@@ -2649,6 +2668,7 @@ export namespace Get {
     if (obj.key != null) bytes += 16 + obj.key.byteLength
     if (obj.consistency != null) bytes += 10
     if (obj.maxAgeMs != null) bytes += 10
+    if (obj.ttls != null) bytes += 10
     return bytes
   }
 
@@ -2741,6 +2761,7 @@ export interface GetMany {
   keys: Uint8Array[]
   consistency: Consistency
   maxAgeMs?: number
+  ttls?: boolean
 }
 
 export namespace GetMany {
@@ -2759,6 +2780,10 @@ export namespace GetMany {
 
     if (obj.maxAgeMs != null) {
       w.varint(24, obj.maxAgeMs >>> 0)
+    }
+
+    if (obj.ttls != null) {
+      w.varint(32, obj.ttls ? 1 : 0)
     }
   }
 
@@ -2787,6 +2812,10 @@ export namespace GetMany {
           obj.maxAgeMs = (reader.varint ?? reader.wrongType()) >>> 0
           break
         }
+        case 4: {
+          obj.ttls = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
       }
     }
 
@@ -2806,6 +2835,7 @@ export namespace GetMany {
     if (obj.keys != null) for (const value of obj.keys) bytes += 16 + 16 + value.byteLength
     if (obj.consistency != null) bytes += 10
     if (obj.maxAgeMs != null) bytes += 10
+    if (obj.ttls != null) bytes += 10
     return bytes
   }
 
