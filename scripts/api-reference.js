@@ -9,7 +9,10 @@ const root = fileURLToPath(new URL('..', import.meta.url)).replaceAll(sep, '/')
 const [directory] = process.argv.slice(2)
 if (directory === undefined) throw new Error('Name the directory for the reference, or use "npm run docs:api"')
 
-const FOLDERS = ['addons/gateway', 'addons/keyv', 'addons/nestjs', 'addons/node-cron', 'spawn', 'testing']
+const FOLDERS = [
+  'addons/express-rate-limit', 'addons/express-session',
+  'addons/gateway', 'addons/keyv', 'addons/nestjs', 'addons/node-cron', 'spawn', 'testing'
+]
 /** The names under which programs import the entry points, by the names that TypeDoc derives from their files. */
 const MODULES = new Map([['index', 'raftmesh'], ...FOLDERS.map(name => /** @type {const} */ ([name, `raftmesh/${basename(name)}`]))])
 

@@ -68,6 +68,8 @@ export const layers = {
   'handle-types.ts': {},
   'index.ts': {},
   'spawn': {},
+  'addons/express-rate-limit': { uses: ['recipes'] },
+  'addons/express-session': { uses: ['recipes'] },
   'addons/keyv': { uses: ['recipes'] },
   'addons/node-cron': { uses: ['recipes'] },
   'addons/nestjs': { uses: ['recipes', 'node', 'create-node.ts', 'index.ts', 'spawn'] },
