@@ -44,7 +44,7 @@ export function otherMeanings (path: string, forms: readonly Form[]): Wrong[] {
 export const TAKE_ANY: Record<string, RegExp> = {
   'a question that changes nothing, whose answer is no': /^(KeyRing\.get|Pool\.isEncrypted|\w*Raft\.(isDeleted|joined)|Cluster\.dropSetAside) /,
   'libp2p makes the service later, and the options are checked then': /^raftmesh\.raft /,
-  'Keyv and node-cron make these arguments': /^(RaftmeshStore\.\w+ keys?|RaftmeshCoordinator\.shouldRun )/,
+  'Keyv and node-cron make these arguments': /^(RaftmeshStore\.\w+ (keys?|entries)|RaftmeshCoordinator\.shouldRun )/,
   'it is used only when there is something to do': /(importEntries target|parseEntries source|ignoreFields\[\]|ExactlyOnce machine)$/,
   'the type is that of the schema': /^JsonView\.txn txn\.compare\[\]\.value$/
 }

@@ -15,8 +15,8 @@ type Method = (...args: unknown[]) => unknown
 const WITHOUT_NODE = /^(raftmesh.*|Backups|ExactlyOnce|Gateway|NodeStore|TestMesh|TestNode)$/
 /** Methods that end something. They succeed after the stop of the node, so no error can show whether they have the line. */
 const ENDING = ['close', 'consume', 'drain', 'leaveAll', 'release', 'resign', 'return', 'safeToStop', 'shutdown', 'stop']
-/** The first needs a state machine, which the sample of `CommandSession` has. The second reports its errors as events. */
-const LEFT_OUT = ['Cluster.apply', 'RaftmeshStore.getMany']
+/** It needs a state machine, which the sample of `CommandSession` has. */
+const LEFT_OUT = ['Cluster.apply']
 /** These errors are also the reason of the object's signal, so they are passed on unchanged. */
 const UNCHANGED = ['LeaseLostError', 'LockLostError', 'SessionExpiredError']
 
