@@ -80,6 +80,7 @@ export const SLOW = [
   'integration/api/public-api.test.ts',
   'integration/api/spawn-start.test.ts',
   'integration/api/spawn.test.ts',
+  'integration/api/topics.test.ts',
   'integration/api/ttl.test.ts',
   'integration/cli/checks.test.ts',
   'integration/cli/deleted-names.test.ts',
@@ -211,6 +212,7 @@ export const ALONE = ['neighbours/worst-rows.test.ts', 'overload/open-loop.test.
 export const SPAWNED = [
   ...['call-options', 'import-export', 'json', 'kv', 'leases', 'locks', 'queues', 'quota', 'requests', 'ttl', 'values'].map(name => `api/${name}`),
   'api/lists',
+  'api/topics',
   ...['prefix', 'queues', 'rfc', 'sharing', 'waits'].map(name => `gateway/gateway-${name}`),
   ...[
     'cron', 'queue', 'queue-keys', 'queue-results', 'queue-workers', 'sessions', 'several-namespaces', 'shutdown', 'watchers'

@@ -87,7 +87,7 @@ const responseBody = oneOf({
   ),
   leaseList: fc.record({ leases: fc.array(fc.record({ id: count, ttlMs: fc.nat() }), { maxLength: 6 }), more: fc.boolean() }),
   leaseState: fc.record({ ttlMs: fc.nat(), remainingMs: fc.nat(), keys: fc.array(blob, { maxLength: 6 }), holder: fc.constantFrom('peer', 'token:ci') }),
-  published: fc.record({ subscribers: fc.nat() }),
+  published: fc.record({ subscribers: fc.nat(), further: fc.nat() }),
   waitAnswers: fc.record({
     answers: fc.array(fc.record({ id: count, failure: fc.record({ name: text, message: text }) }), { maxLength: 3 }),
     quiet: fc.record({ lastId: count, revision: count }), isLost: fc.boolean()

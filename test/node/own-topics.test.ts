@@ -34,7 +34,7 @@ class Noting extends KvHandle {
   override async ask<K extends QueryType> (query: Query<K>): Promise<Answer<K>> {
     this.needs.push(...rightsForQuery(query as Query))
     if ('topic' in query) this.topics.push(checkAnyTopic(query.topic))
-    if (query.type === 'publish') return 1 as Answer<K>
+    if (query.type === 'publish') return { listeners: 1, further: 0 } as Answer<K>
     if (query.type === 'listen') return { messages: [], position: { epoch: 1, position: 0 }, missed: false } as unknown as Answer<K>
     throw new Error('nobody is here')
   }

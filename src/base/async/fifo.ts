@@ -7,6 +7,9 @@ export class Fifo<T> {
   get first (): T | undefined { return this.#items[this.#head] }
   get last (): T | undefined { return this.length > 0 ? this.#items[this.#items.length - 1] : undefined }
 
+  /** Returns the item that has `index` items before it. */
+  at (index: number): T | undefined { return this.#items[this.#head + index] }
+
   push (item: T): void { this.#items.push(item) }
 
   shift (): T | undefined {

@@ -1,10 +1,14 @@
 import { asError, isError, NotLeaderError } from '../../errors.js'
+import { MAX_KEPT_BYTES } from '../leader/live.js'
 import type { ChangeFeed } from './change-feed.js'
 import type { Deliver, SourceEvents, WaitSource } from './wait-sets.js'
 import type { Answer, NumberedWait, Query, WaitType } from '../../requests/protocol/queries.js'
 
-/** Maximum bytes of messages that wait for a poll. Their topics may have dropped them, so they count for no other limit. */
-const MAX_HELD_BYTES = 32 << 20
+/**
+ * Maximum bytes of messages that wait for a poll. Their topics may have dropped them, so they count for no other limit. With less than the
+ * topics keep, each new set could be lost again at once.
+ */
+const MAX_HELD_BYTES = MAX_KEPT_BYTES
 const REMOVED = new Error('the wait was removed from its set')
 
 /** Waits without a time limit, until `signal` aborts. */

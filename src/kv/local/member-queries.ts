@@ -195,15 +195,21 @@ export class MemberQueries {
     },
     publish: async (query, options, sender) => {
       checkAnyTopic(query.topic)
-      checkValue(query.data, this.init.options.limits)
-      const saying = { data: new Uint8Array(query.data), publisher: sender?.by ?? this.init.node.self.toString() }
-      const listeners = await this.#atLeader(query, 'a message', options, async () => {
-        if (query.topic === LOST_WORKER_TOPIC) this.init.workers.lostElsewhere(query.data)
-        return this.init.kv.atLeader.live.publish(query.topic, saying)
+      const { limits } = this.init.options
+      const { topic, data, further: offered = [] } = query
+      checkValue(data, limits)
+      // A message that is too large is refused alone, when it is the first of a request.
+      const end = offered.findIndex(({ byteLength }) => byteLength > limits.value)
+      const further = end === -1 ? offered : offered.slice(0, end)
+      const publisher = sender?.by ?? this.init.node.self.toString()
+      const published = await this.#atLeader({ ...query, further }, 'a message', options, async () => {
+        if (topic === LOST_WORKER_TOPIC) this.init.workers.lostElsewhere(data)
+        const messages = [data, ...further].map(bytes => ({ data: new Uint8Array(bytes), publisher }))
+        return { listeners: this.init.kv.atLeader.live.publish(topic, ...messages), further: further.length }
       }, true)
       // A leader waits for nothing else, so a loop of its program would block the node. The wait is last, so messages keep their order.
       if (sender === undefined && this.init.share.isOver) await this.init.share.turn()
-      return listeners
+      return published
     },
     listen: async (query, options, sender) => await this.#polled(query, isWait(query) ? sender : undefined, async () => {
       checkAnyTopic(query.topic)
@@ -211,7 +217,7 @@ export class MemberQueries {
       const signal = options.signal ?? sender?.signal
       const owner = sender === undefined ? undefined : this.init.access.ownerFor(sender.by)
       const heard = await this.#atLeader({ ...query, waitMs }, 'a wait for messages', { ...options, signal },
-        async () => await this.init.kv.atLeader.live.listen(query.topic, { from: query.position, waitMs, signal, owner }))
+        async () => await this.init.kv.atLeader.live.listen(query.topic, { ...query, from: query.position, waitMs, signal, owner }))
       sender?.check()
       return heard
     }),
@@ -529,7 +535,7 @@ export class MemberQueries {
     }
     checkAnyTopic(query.topic)
     const owner = sender === undefined ? undefined : this.init.access.ownerFor(sender.by)
-    return await live.listen(query.topic, { from: query.position, waitMs: WAIT_IN_SET_MS, signal, owner })
+    return await live.listen(query.topic, { ...query, from: query.position, waitMs: WAIT_IN_SET_MS, signal, owner })
   }
 
   async #pollWaits (query: Query<'pollWaits'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'pollWaits'>> {

@@ -26,7 +26,7 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
   machine: copied => copied,
   updateWaits: refusals => refusals,
   pollWaits: found => ({ ...found, answers: found.answers.map(copyResponseBytes) }),
-  publish: listeners => listeners,
+  publish: published => published,
   listen: heard => ({ ...heard, messages: heard.messages.map(({ data, publisher }) => ({ data: copyOf(data), publisher })) })
 }
 

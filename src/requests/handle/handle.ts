@@ -24,6 +24,7 @@ import { holdingsOf } from '../../recipes/shared/granting-group.js'
 import { graceOf, ttlInGroup } from '../../recipes/shared/lease-ttl.js'
 import { Renewals } from '../../recipes/shared/renewals.js'
 import { claimsOf } from '../../base/lease-claim.js'
+import { Publisher } from './live-publisher.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
 import { namedBarrier } from '../../recipes/lock/barrier.js'
@@ -118,6 +119,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   protected abstract readonly pollMs: number
   #madeLeases: KeptLeases | undefined
   #madeLeaseContext: LeaseContext | undefined
+  #madePublisher: Publisher | undefined
   #restarts: TaskLimit | undefined
   #watchStarts: WatchStarts | undefined
   #confirmations: Confirmations | undefined
@@ -308,15 +310,23 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** Works on any topic, including those that recipes reserve for themselves. */
   get #live (): RecipeContext['live'] {
     return {
-      publish: async (topic, data, options) => await this.ask({ type: 'publish', topic, data: toBytes(data, 'data') }, options),
+      publish: async (topic, data, options) => await this.base.#publisher.publish(topic, toBytes(data, 'data'), options),
       subscribe: async (topic, options) => {
-        const { clock, random, signal } = this.context
+        const { clock, random, log, newId, signal } = this.context
+        const listen = { type: 'listen', topic, listener: newId() } as const
         const poll: SubscriptionInit['poll'] = async (position, signal) => {
-          return await this.ask({ type: 'listen', topic, position, waitMs: position.epoch === 0 ? 0 : this.pollMs }, { signal })
+          return await this.ask({ ...listen, position, waitMs: position.epoch === 0 ? 0 : this.pollMs }, { signal })
         }
-        return await subscribe({ namespace: this.namespace, topic, poll, clock, random, signals: [options?.signal, signal] })
+        const notify: SubscriptionInit['notify'] = async (notice, position, timeoutMs) => {
+          await this.ask({ ...listen, position, waitMs: 0, notice }, { signal: this.base.context.signal, timeoutMs })
+        }
+        return await subscribe({ namespace: this.namespace, topic, poll, notify, clock, random, log, signals: [options?.signal, signal] })
       }
     }
+  }
+
+  get #publisher (): Publisher {
+    return this.#madePublisher ??= new Publisher(this.context, this.namespace, async (query, options) => await this.ask(query, options))
   }
 
   async lock (name: string, options?: LockOptions): Promise<Lock> { return await lock(this.recipes, name, options) }

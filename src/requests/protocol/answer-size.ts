@@ -19,6 +19,7 @@ const SIZES: { readonly [K in QueryType]?: (answer: Answer<K>) => number } = {
   changes: page => page.compacted === undefined ? page.changes.reduce((sum, change) => sum + changeBytes(change), 0) : 0,
   leaseStatus: ({ keys }) => keys.length * ROW_OVERHEAD,
   leases: ({ leases }) => leases.length * ROW_OVERHEAD,
+  listen: ({ messages }) => messages.reduce((sum, { data }) => sum + ROW_OVERHEAD + data.length, 0),
   machine: ({ result }) => result.length
 }
 

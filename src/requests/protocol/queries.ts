@@ -59,6 +59,12 @@ export interface LeaseTtl {
 export interface TopicMessage { readonly data: Uint8Array, readonly publisher: string }
 /** Position of a subscriber in the messages of a topic. Both fields 0: only new messages. */
 export interface TopicPosition { readonly epoch: number, readonly position: number }
+export interface ListenerFields {
+  /** Random id of the subscription. Those of 0.8.0 have none. */
+  readonly listener?: string | undefined
+  /** The request asks for no messages. It says that the listener is still busy with the last response, or has unsubscribed. */
+  readonly notice?: 'stays' | 'leaves' | undefined
+}
 
 /** The long polls that can share requests. */
 export type WaitType = 'changes' | 'listen' | 'items'
@@ -143,9 +149,13 @@ export interface Queries {
   quota: { asks: RequiredFreshness, answer: PageFreshness & { readonly status: QuotaStatus } }
   /** A query of a program's own state machine. The result includes all log entries up to `index`. */
   machine: { asks: RequiredFreshness & { readonly data: Uint8Array }, answer: { readonly result: Uint8Array, readonly index: number } }
-  publish: { asks: { readonly topic: string, readonly data: Uint8Array }, answer: number }
+  /** Publishes `data`, and then the first of the `further` messages. The answer says how many of these. */
+  publish: {
+    asks: { readonly topic: string, readonly data: Uint8Array, readonly further?: readonly Uint8Array[] }
+    answer: { readonly listeners: number, readonly further: number }
+  }
   listen: {
-    asks: { readonly topic: string, readonly position: TopicPosition, readonly waitMs: number }
+    asks: ListenerFields & { readonly topic: string, readonly position: TopicPosition, readonly waitMs: number }
     answer: { readonly messages: readonly TopicMessage[], readonly position: TopicPosition, readonly missed: boolean }
   }
   /** Waits up to `waitMs` until the leader calls an idle consumer of a queue. */
@@ -205,13 +215,14 @@ export function withoutStaleness<K extends QueryType> (query: Query<K>): Query<K
   return mayBeStale(query) ? { ...query, consistency: 'linearizable' } : query
 }
 
-/** Returns whether a query waits for one kind of event. The first poll of a subscription does not. */
+/** Returns whether a query waits for one kind of event. The first poll of a subscription does not, nor does a notice. */
 export function isWait (query: Query): query is Query<WaitType> {
-  return query.type === 'changes' || query.type === 'items' || (query.type === 'listen' && query.position.epoch !== 0)
+  if (query.type === 'listen') return query.position.epoch !== 0 && query.notice === undefined
+  return query.type === 'changes' || query.type === 'items'
 }
 
 /** Returns the approximate size of the keys or the name in a wait. */
 export function bytesOfWait (query: Query<WaitType>): number {
   if (query.type === 'changes') return query.span.from.byteLength + (query.span.to?.byteLength ?? 0)
-  return (query.type === 'listen' ? query.topic : query.queue).length
+  return query.type === 'listen' ? query.topic.length + (query.listener?.length ?? 0) : query.queue.length
 }

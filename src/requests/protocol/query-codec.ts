@@ -197,18 +197,24 @@ const leases: QueryCodec<'leases'> = {
 }
 
 const publish: QueryCodec<'publish'> = {
-  encodeRequest: ({ topic, data }) => ({ publish: { topic, data: data as Bytes } }),
-  decodeRequest: ({ publish }) => publish === undefined ? undefined : { type: 'publish', topic: publish.topic, data: publish.data },
-  encodeResponse: subscribers => ({ published: { subscribers } }),
-  decodeResponse: (response, peer) => requireField(response.published, 'the number of subscribers', peer, true).subscribers
+  encodeRequest: ({ topic, data, further = [] }) => ({ publish: { topic, data: data as Bytes, further: further as Bytes[] } }),
+  decodeRequest: ({ publish }) => publish === undefined ? undefined : { type: 'publish', ...publish },
+  encodeResponse: ({ listeners, further }) => ({ published: { subscribers: listeners, further } }),
+  decodeResponse: (response, peer, query) => {
+    const { subscribers, further } = requireField(response.published, 'the number of subscribers', peer, true)
+    return { listeners: subscribers, further: Math.min(further, query.further?.length ?? 0) }
+  }
 }
 
 const listen: QueryCodec<'listen'> = {
-  encodeRequest: ({ topic, position: { epoch, position }, waitMs }) => ({ listen: { topic, epoch, position, waitMs: Math.ceil(waitMs) } }),
+  encodeRequest: ({ topic, position: { epoch, position }, waitMs, listener = '', notice }) => ({
+    listen: { topic, epoch, position, waitMs: Math.ceil(waitMs), listener, stays: notice === 'stays', leaves: notice === 'leaves' }
+  }),
   decodeRequest: ({ listen }) => {
     if (listen === undefined) return undefined
-    const { topic, epoch, position, waitMs } = listen
-    return { type: 'listen', topic, position: { epoch, position }, waitMs }
+    const { topic, epoch, position, waitMs, listener, stays, leaves } = listen
+    const notice = leaves ? 'leaves' : stays ? 'stays' : undefined
+    return { type: 'listen', topic, position: { epoch, position }, waitMs, ...listener !== '' && { listener }, ...notice && { notice } }
   },
   encodeResponse: ({ messages, position: { epoch, position }, missed }) => ({
     messageList: { messages: messages.map(({ data, publisher }) => ({ data: data as Bytes, publisher })), epoch, position, missed }

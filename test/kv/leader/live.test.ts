@@ -2,12 +2,16 @@ import { describe, expect, it } from 'vitest'
 import { BusyError, ClosedError, EncryptionKeyError, ForeignClusterError, GroupFailedError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError } from '../../../src/errors.js'
 import { LiveTopics } from '../../../src/kv/leader/live.js'
 import { subscribe } from '../../../src/requests/handle/live-subscription.js'
+import { silentLog } from '../../../src/base/log.js'
 import { ManualClock, settle } from '../../node/support/manual-clock.js'
 import type { Answer, TopicPosition } from '../../../src/requests/protocol/queries.js'
 import type { LiveSubscription } from '../../../src/recipes/key-value.js'
 
 const NOW: TopicPosition = { epoch: 0, position: 0 }
 const say = (text: string): { data: Uint8Array, publisher: string } => ({ data: new TextEncoder().encode(text), publisher: 'p' })
+const MIB = 1 << 20
+/** A message that counts for so many bytes. */
+const sized = (bytes: number): { data: Uint8Array, publisher: string } => ({ data: new Uint8Array(bytes - 256), publisher: 'p' })
 const texts = (heard: Answer<'listen'>): string[] => heard.messages.map(({ data }) => new TextDecoder().decode(data))
 
 function leading (term = 1): { clock: ManualClock, live: LiveTopics } {
@@ -67,10 +71,9 @@ describe('live topics', () => {
   it('report that messages may have been missed: too many, too old, or from another leader', async () => {
     const { live, clock } = leading()
     const { position } = await live.listen('a', { from: NOW, waitMs: 0 })
-    for (let i = 0; i < 300; i++) live.publish('a', say(String(i)))
+    live.publish('a', say('dropped'), sized(64 * MIB))
     const late = await live.listen('a', { from: position, waitMs: 0 })
-    expect(late.missed).toBe(true)
-    expect(texts(late)).toEqual(Array.from({ length: 256 }, (_, i) => String(i + 44)))
+    expect([late.missed, late.messages.length]).toEqual([true, 1])
     expect((await live.listen('a', { from: late.position, waitMs: 0 })).missed).toBe(false)
     live.publish('a', say('unheard'))
     await clock.advance(30_000)
@@ -107,27 +110,87 @@ describe('live topics', () => {
     await expect(live.listen('a', { from: { epoch: 5, position: 0 }, waitMs: 0 })).rejects.toBeInstanceOf(NotLeaderError)
   })
 
-  it('keep a limited number of bytes', async () => {
-    const { live } = leading()
-    const { position } = await live.listen('a', { from: NOW, waitMs: 0 })
-    for (let i = 0; i < 20; i++) live.publish('a', { data: new Uint8Array(100_000), publisher: 'p' })
-    const heard = await live.listen('a', { from: position, waitMs: 0 })
-    expect(heard.messages.length).toBe(10)
-    expect(heard.missed).toBe(true)
+  it.each([[0, 262_144, 4_096], [100_000 - 256, 671, 10]])('keep messages of %i bytes up to the budget, and send them in pages', async (size, fit, page) => {
+    for (const extra of [0, 1]) {
+      const { live } = leading()
+      let { position } = await live.listen('a', { from: NOW, waitMs: 0 })
+      const message = sized(size + 256)
+      for (let i = 0; i < fit + extra; i++) live.publish('a', message)
+      const pages: Array<[number, boolean]> = []
+      for (let left = fit; left > 0; left -= page) {
+        const heard = await live.listen('a', { from: position, waitMs: 0 })
+        pages.push([heard.messages.length, heard.missed])
+        position = heard.position
+      }
+      expect(pages).toEqual(pages.map((_, i) => [Math.min(page, fit - i * page), i === 0 && extra === 1]))
+    }
   })
 
-  it('keep a limited number of bytes for all topics together, and none for forgotten topics', async () => {
+  it('take the room for new messages from the topic that keeps most, and keep none for forgotten topics', async () => {
     const { live, clock } = leading()
-    const large = { data: new Uint8Array(1 << 20), publisher: 'p' }
-    const positions: TopicPosition[] = []
-    const hear = async (i: number): Promise<Answer<'listen'>> => await live.listen(`t${i}`, { from: positions[i] ?? NOW, waitMs: 0 })
+    const large = sized(MIB)
     for (let round = 0; round < 2; round++) {
-      for (let i = 0; i < 40; i++) positions[i] = (await hear(i)).position
-      for (let i = 0; i < 40; i++) live.publish(`t${i}`, large)
-      const heard = await Promise.all(positions.map(async (_, i) => await hear(i)))
-      expect(heard.map(({ messages, missed }) => [messages.length, missed])).toEqual(positions.map((_, i) => i < 8 ? [0, true] : [1, false]))
+      const [small, slow] = [await live.listen('small', { from: NOW, waitMs: 0 }), await live.listen('slow', { from: NOW, waitMs: 0 })]
+      live.publish('small', say('1'))
+      for (let i = 0; i < 63; i++) live.publish('slow', large)
+      expect((await live.listen('slow', { from: slow.position, waitMs: 0 })).missed).toBe(false)
+      live.publish('slow', large)
+      expect((await live.listen('slow', { from: slow.position, waitMs: 0 })).missed).toBe(true)
+      expect(await live.listen('small', { from: small.position, waitMs: 0 })).toMatchObject({ missed: false, messages: [say('1')] })
       await clock.advance(30_000)
     }
+  })
+
+  it('keep a message until the last listener has it, and no longer', async () => {
+    const { live } = leading()
+    const listen = async (listener: string, from: TopicPosition): Promise<Answer<'listen'>> => await live.listen('a', { from, waitMs: 0, listener })
+    const [{ position: start }] = [await listen('x', NOW), await listen('y', NOW)]
+    live.publish('a', say('1'))
+    await listen('x', (await listen('x', start)).position)
+    const heard = await listen('y', start)
+    expect(heard).toMatchObject({ missed: false, messages: [say('1')] })
+    await listen('y', heard.position)
+    expect(await listen('z', start)).toMatchObject({ missed: true, messages: [] })
+  })
+
+  it.each(['x', undefined])('count the listener %s once: while it is woken, and if it repeats a poll', async listener => {
+    const { live } = leading()
+    const { position: from } = await live.listen('a', { from: NOW, waitMs: 0, listener })
+    const waiting = live.listen('a', { from, waitMs: 5_000, listener })
+    expect([live.publish('a', say('1')), live.publish('a', say('2'))]).toEqual([1, 1])
+    await waiting
+    await live.listen('a', { from, waitMs: 5_000, listener })
+    expect(live.publish('a', say('3'))).toBe(1)
+  })
+
+  it('count no listener that has hung up or left, even if its poll arrives late', async () => {
+    const { live } = leading()
+    const { position: from } = await live.listen('a', { from: NOW, waitMs: 0, listener: 'x' })
+    const poll = { from, waitMs: 5_000, listener: 'x' }
+    const [first, second] = [new AbortController(), new AbortController()]
+    const replaced = live.listen('a', { ...poll, signal: first.signal })
+    const cancelled = live.listen('a', { ...poll, signal: second.signal })
+    expect(texts(await replaced)).toEqual([])
+    second.abort(new Error('hung up'))
+    await expect(cancelled).rejects.toThrow('hung up')
+    expect(live.publish('a', say('1'))).toBe(0)
+    expect(await live.listen('a', poll)).toMatchObject({ missed: false, messages: [say('1')] })
+    expect(live.publish('a', say('2'))).toBe(1)
+    await live.listen('a', { ...poll, notice: 'leaves' })
+    await live.listen('a', poll)
+    expect(live.publish('a', say('3'))).toBe(0)
+  })
+
+  it('keep the first messages of a term for the listeners of the last one, for a while', async () => {
+    const { live, clock } = leading(2)
+    const from = { epoch: 1, position: 7 }
+    expect(live.publish('a', say('1'))).toBe(0)
+    const heard = await live.listen('a', { from, waitMs: 0, listener: 'x' })
+    await live.listen('a', { from: heard.position, waitMs: 0, listener: 'x' })
+    expect(await live.listen('a', { from, waitMs: 0, listener: 'y' })).toMatchObject({ missed: true, messages: [say('1')] })
+    await clock.advance(5_000)
+    live.publish('b', say('2'))
+    expect(await live.listen('b', { from, waitMs: 0 })).toMatchObject({ missed: true, messages: [] })
   })
 
   it('leave room for others if one client creates many topics', async () => {
@@ -174,10 +237,12 @@ describe('a subscription', () => {
       clock,
       random: () => 0.5,
       signals: [stop.signal],
+      log: silentLog,
+      notify: async (notice, from) => { await live.listen('a', { from, waitMs: 0, listener: 'x', notice }) },
       poll: async (from, signal) => {
         const failure = failures.shift()
         if (failure !== undefined) throw failure
-        return await live.listen('a', { from, waitMs: 1_000, signal })
+        return await live.listen('a', { from, waitMs: 1_000, signal, listener: 'x' })
       }
     })
     return { clock, live, stop, subscription, fail: error => { failures.push(error) } }
@@ -197,12 +262,21 @@ describe('a subscription', () => {
     expect(subscription.missed).toBe(0)
   })
 
+  it('is counted and misses nothing while its program is busy, and is not counted after its end', async () => {
+    const { live, subscription, clock } = await listening()
+    live.publish('a', say('1'))
+    await clock.advance(60_000)
+    expect(live.publish('a', say('2'))).toBe(1)
+    expect([(await subscription.next()).value.data, subscription.missed]).toEqual([say('1').data, 0])
+    await subscription[Symbol.asyncDispose]()
+    expect(live.publish('a', say('3'))).toBe(0)
+  })
+
   it('counts gaps with missed messages', async () => {
     const { live, subscription, clock } = await listening()
-    for (let i = 0; i < 257; i++) live.publish('a', say(String(i)))
+    live.publish('a', sized(64 * MIB), say('1'))
     expect((await subscription.next()).value).toMatchObject({ data: say('1').data })
     expect(subscription.missed).toBe(1)
-    for (let i = 2; i < 257; i++) await subscription.next()
     const next = subscription.next()
     live.lead(2)
     await clock.advance(100)

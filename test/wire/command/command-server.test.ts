@@ -74,7 +74,7 @@ describe('the streams of a peer', () => {
       { ...base, id: 1, get: { key: bytes, consistency: Consistency.STALE } },
       { ...base, id: 2, scan: { from: bytes, to: bytes, limit: 1, keysOnly: false, reverse: false, consistency: Consistency.STALE } },
       { ...base, id: 3, changes: { from: bytes, to: bytes, revision: 1, skip: 0, waitMs: 1, maxBytes: 1 } },
-      { ...base, id: 4, publish: { topic: 't', data: bytes } },
+      { ...base, id: 4, publish: { further: [], topic: 't', data: bytes } },
       { ...base, id: 5, propose: { command: bytes, kv: true } }
     ]
     stream.deliver(joinFrames([encodeCommandHello(), encodeFrame(CommandFrame, { requests, responses: [], cancels: [] })]))

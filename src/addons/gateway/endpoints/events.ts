@@ -23,7 +23,9 @@ async function * eventsOf (heard: Listening, after: number): AsyncGenerator<Serv
   try {
     // With an id, so that a client which loses its connection before the first event misses nothing either.
     yield { event: 'ready', id: after, data: { index: after } }
+    let missed = 0
     for await (const message of heard) {
+      if (heard.missed > missed) yield { event: 'missed', data: { missed: missed = heard.missed } }
       const index = message.kind === 'appended' ? message.index : undefined
       const event = index === undefined ? 'live' : 'event'
       yield () => encodeEvent({ event, id: index, data: { index, ...toBytesFields('event', message.value) } })
@@ -80,7 +82,8 @@ export const eventEndpoints: readonly Endpoint[] = [
     headers: resumes,
     answers: {
       200: {
-        description: 'The oldest events. A stream has "event" for stored ones, whose id is their index, and "live" for others',
+        description: 'The oldest events. A stream has "event" for stored ones, whose id is their index, and "live" for others. ' +
+          '"missed" says that live ones may have been lost',
         body: [z.object({ events: z.array(event), more }), 'events']
       },
       ...overAnswer

@@ -4123,9 +4123,12 @@ export namespace LeaseState {
 export interface Publish {
   topic: string
   data: Uint8Array
+  further: Uint8Array[]
 }
 
 export namespace Publish {
+  export const limits = { further: 1024 }
+
   export function write (obj: Partial<Publish>, w: FrameWriter): void {
     if ((obj.topic != null && obj.topic !== '')) {
       w.string(10, obj.topic)
@@ -4134,12 +4137,19 @@ export namespace Publish {
     if ((obj.data != null && obj.data.byteLength > 0)) {
       w.bytes(18, obj.data)
     }
+
+    if (obj.further != null && obj.further.length > 0) {
+      for (const value of obj.further) {
+        w.bytes(26, value)
+      }
+    }
   }
 
   export function read (reader: FrameReader, end: number): Publish {
     const obj: any = {
       topic: '',
-      data: noBytes
+      data: noBytes,
+      further: []
     }
 
     while (reader.pos < end) {
@@ -4150,6 +4160,15 @@ export namespace Publish {
         }
         case 2: {
           obj.data = reader.bytes()
+          break
+        }
+        case 3: {
+          if (obj.further.length === limits.further) {
+            throw new RangeError(`Publish.further has too many elements, the limit is ${limits.further}`)
+          }
+
+          reader.count()
+          obj.further.push(reader.bytes())
           break
         }
       }
@@ -4170,17 +4189,20 @@ export namespace Publish {
     let bytes = 16
     if (obj.topic != null) bytes += 16 + 3 * obj.topic.length
     if (obj.data != null) bytes += 16 + obj.data.byteLength
+    if (obj.further != null) for (const value of obj.further) bytes += 16 + 16 + value.byteLength
     return bytes
   }
 
   export function replaceBytes (obj: Publish, replace: (bytes: Uint8Array) => Uint8Array): Publish {
     if (obj.data != null) obj.data = replace(obj.data)
+    if (obj.further != null) obj.further = obj.further.map(value => replace(value))
     return obj
   }
 }
 
 export interface Published {
   subscribers: number
+  further: number
 }
 
 export namespace Published {
@@ -4188,17 +4210,26 @@ export namespace Published {
     if ((obj.subscribers != null && obj.subscribers !== 0)) {
       w.varint(8, obj.subscribers >>> 0)
     }
+
+    if ((obj.further != null && obj.further !== 0)) {
+      w.varint(16, obj.further >>> 0)
+    }
   }
 
   export function read (reader: FrameReader, end: number): Published {
     const obj: any = {
-      subscribers: 0
+      subscribers: 0,
+      further: 0
     }
 
     while (reader.pos < end) {
       switch (reader.next(end)) {
         case 1: {
           obj.subscribers = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 2: {
+          obj.further = (reader.varint ?? reader.wrongType()) >>> 0
           break
         }
       }
@@ -4218,6 +4249,7 @@ export namespace Published {
   export function size (obj: Partial<Published>): number {
     let bytes = 16
     if (obj.subscribers != null) bytes += 10
+    if (obj.further != null) bytes += 10
     return bytes
   }
 }
@@ -5173,6 +5205,9 @@ export interface Listen {
   epoch: number
   position: number
   waitMs: number
+  listener: string
+  stays: boolean
+  leaves: boolean
 }
 
 export namespace Listen {
@@ -5192,6 +5227,18 @@ export namespace Listen {
     if ((obj.waitMs != null && obj.waitMs !== 0)) {
       w.varint(32, obj.waitMs >>> 0)
     }
+
+    if ((obj.listener != null && obj.listener !== '')) {
+      w.string(42, obj.listener)
+    }
+
+    if ((obj.stays != null && obj.stays !== false)) {
+      w.varint(48, obj.stays ? 1 : 0)
+    }
+
+    if ((obj.leaves != null && obj.leaves !== false)) {
+      w.varint(56, obj.leaves ? 1 : 0)
+    }
   }
 
   export function read (reader: FrameReader, end: number): Listen {
@@ -5199,7 +5246,10 @@ export namespace Listen {
       topic: '',
       epoch: 0,
       position: 0,
-      waitMs: 0
+      waitMs: 0,
+      listener: '',
+      stays: false,
+      leaves: false
     }
 
     while (reader.pos < end) {
@@ -5218,6 +5268,18 @@ export namespace Listen {
         }
         case 4: {
           obj.waitMs = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
+        case 5: {
+          obj.listener = reader.string()
+          break
+        }
+        case 6: {
+          obj.stays = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 7: {
+          obj.leaves = (reader.varint ?? reader.wrongType()) !== 0
           break
         }
       }
@@ -5240,6 +5302,9 @@ export namespace Listen {
     if (obj.epoch != null) bytes += 10
     if (obj.position != null) bytes += 10
     if (obj.waitMs != null) bytes += 10
+    if (obj.listener != null) bytes += 16 + 3 * obj.listener.length
+    if (obj.stays != null) bytes += 10
+    if (obj.leaves != null) bytes += 10
     return bytes
   }
 }
