@@ -94,6 +94,50 @@ it.each([
   expect((await start(directory, 'node app.mjs').until(new RegExp(`.*(${text.source}|filled the stock|Error: ).*`)))[0]).toMatch(text)
 })
 
+it('the program of the page on deploying survives a restart of all replicas in which its first read times out', async () => {
+  await writeTutorialFiles(directory, await readPage('tutorial.md'))
+  // Without a timeout of its own, the first read would wait for two minutes.
+  const code = toJavaScript((await readApps())[0]).replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')")
+    .replace('encryptionKey: KEY,', "$& timeouts: process.env.IS_HASTY ? { request: '500ms' } : {},")
+  await writeFile(join(directory, 'app.mjs'), code)
+  const [first, data, KEY] = [await findFreePorts(), await mkdtemp(join(directory, 'restart-')), generateEncryptionKey()]
+  const peers = [0, 1].map(i => `127.0.0.1:${first + i}`)
+  const run = (i: number, { FOUND = '', IS_HASTY = '' } = {}): ReturnType<typeof start> => {
+    const env = { FOUND, IS_HASTY, KEY, REPLICAS: '2', DATA_DIR: join(data, String(i)), LISTEN: peers[i], PEERS: peers.join() }
+    for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+    return start(directory, 'node app.mjs')
+  }
+  const founders = [0, 1].map(i => run(i, { FOUND: '/raft/shop' }))
+  await Promise.any(founders.map(async ({ until }) => await until(/filled the stock/)))
+  for (const { child } of founders) child.kill('SIGKILL')
+  // The node's process has the same pipes, so they close when it has ended too.
+  await Promise.all(founders.map(async ({ child }) => await once(child, 'close')))
+
+  const stopped = run(0, { IS_HASTY: 'true' })
+  await stopped.until(/The start is delayed/)
+  stopped.child.kill('SIGTERM')
+  expect(await stopped.exit, 'a replica that waits still ends in order').toEqual([0, null])
+
+  const early = run(0, { IS_HASTY: 'true' })
+  await early.until(/The start is delayed/)
+  // This one runs no handlers, so the report can only come from the early one.
+  await writeFile(join(directory, 'app.mjs'), code.replace(/^try \{[^]*/m, ''))
+  run(1)
+  await early.until(/reported at/)
+}, 90_000)
+
+it('the program of the page on deploying ends if its start fails for another reason', async () => {
+  await writeTutorialFiles(directory, await readPage('tutorial.md'))
+  await writeFile(join(directory, 'app.mjs'), toJavaScript((await readApps())[0])
+    .replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')").replace(/^try \{/m, "await cluster.set('stock', 'no JSON')\n$&"))
+  const DATA_DIR = await mkdtemp(join(directory, 'laptop-data-'))
+  const env = { FOUND: '/raft/shop', REPLICAS: '1', DATA_DIR, LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() }
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+  const program = start(directory, 'node app.mjs')
+  await program.until(/InvalidValueError/)
+  expect(await program.exit).toEqual([1, null])
+})
+
 it('the program of the page on deploying opens no directory of the project unless it is told to', async () => {
   const page = await readPage('guide/deploying.md')
   expect(blocksOf(page)[0]).toMatch(/DATA_DIR = '\//)
