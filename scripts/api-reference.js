@@ -11,7 +11,7 @@ if (directory === undefined) throw new Error('Name the directory for the referen
 
 const FOLDERS = [
   'addons/express-rate-limit', 'addons/express-session',
-  'addons/gateway', 'addons/keyv', 'addons/nestjs', 'addons/node-cron', 'spawn', 'testing'
+  'addons/gateway', 'addons/keyv', 'addons/nestjs', 'addons/node-cron', 'addons/socket-io', 'spawn', 'testing'
 ]
 /** The names under which programs import the entry points, by the names that TypeDoc derives from their files. */
 const MODULES = new Map([['index', 'raftmesh'], ...FOLDERS.map(name => /** @type {const} */ ([name, `raftmesh/${basename(name)}`]))])

@@ -72,6 +72,7 @@ export const layers = {
   'addons/express-session': { uses: ['recipes'] },
   'addons/keyv': { uses: ['recipes'] },
   'addons/node-cron': { uses: ['recipes'] },
+  'addons/socket-io': { uses: ['recipes'] },
   'addons/nestjs': { uses: ['recipes', 'node', 'create-node.ts', 'index.ts', 'spawn'] },
   'testing': { uses: ['raft', 'machine', 'kv', 'recipes', 'api', 'node', 'create-node.ts'] },
   'cli': { rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts'] }

@@ -65,6 +65,7 @@ export const SLOW = [
   'test/storage/journal-crash.test.ts',
   'test/storage/node/journaled-store.test.ts',
   'test/storage/segments/runs.test.ts',
+  'integration/adapters/socket-io.test.ts',
   'integration/api/deleted-names.test.ts',
   'integration/api/error-stacks.test.ts',
   'integration/api/first-hour.test.ts',

@@ -1,0 +1,4 @@
+import '../../base/polyfill.js'
+
+export { createAdapter } from './adapter.js'
+export type { SocketIoAdapterOptions } from './adapter.js'
