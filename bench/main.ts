@@ -11,6 +11,7 @@ import { callersReport } from './scenarios/callers-report.js'
 import { callsTable, measureCalls } from './scenarios/calls.js'
 import { compareColdStarts } from './scenarios/cold.js'
 import { compareDistances, distanceReport } from './scenarios/distance.js'
+import { compareExpress, expressReport } from './scenarios/express.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { compareGrowth } from './scenarios/growth.js'
 import { growthReport } from './scenarios/growth-report.js'
@@ -115,6 +116,8 @@ async function run (options: BenchOptions): Promise<void> {
   if (overload.length > 0) console.log(`\nFloods of ${options.overload.seconds} s, ${setting}\n\n${overloadReport(overload)}`)
   const hosted = options.parts.includes('hosted') ? await compareHosted(options, say) : undefined
   if (hosted !== undefined) console.log(`\nThree applications, ${setting}\n\n${hostedReport(hosted)}`)
+  const express = options.parts.includes('express') ? await compareExpress(options, say) : []
+  if (express.length > 0) console.log(`\nThree replicas of an Express application, ${options.sessions} sessions, ${method}\n\n${expressReport(express)}`)
   const calls = options.parts.includes('calls') ? await measureCalls(options, say) : []
   if (calls.length > 0) console.log(`\nThe work of one call from a follower, on all three members, ${key}\n\n${callsTable(calls)}`)
   const mesh = options.parts.includes('mesh') ? await measureMeshes(options.mesh, say) : []
@@ -139,7 +142,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    growth, cold, distance, roundTrips, overload, hosted, calls, mesh, foundings, idle, neighbours, scale
+    growth, cold, distance, roundTrips, overload, hosted, calls, mesh, foundings, idle, neighbours, scale, express
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

@@ -32,7 +32,7 @@ export interface NeighboursOptions {
 export interface BenchOptions {
   readonly seconds: number
   readonly warmupSeconds: number
-  /** Warm-up of each load of the part `callers`, and of each system of the part `overload`. */
+  /** Warm-up of each load of the parts `callers` and `express`, and of each system of the part `overload`. */
   readonly callersWarmupSeconds: number
   readonly rounds: number
   readonly concurrency: readonly number[]
@@ -64,6 +64,7 @@ export interface BenchOptions {
   /** Run the nodes with the settings for V8 and glibc that docs/performance.md recommends. */
   readonly tuned: boolean
   readonly failovers: number
+  readonly sessions: number
   readonly namespaces: readonly number[]
   readonly groups: readonly number[]
   /** Numbers of finished orders and of values, for the part `growth`. */
@@ -78,7 +79,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'round-trips', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle', 'neighbours', 'scale'
+  'distance', 'round-trips', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle', 'neighbours', 'scale', 'express'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover', 'round-trips']
@@ -90,7 +91,7 @@ export const help = `npm run bench [-- OPTIONS]
 
   --seconds N         length of each measurement (default 4, 10 for neighbours, and 15 for overload and hosted)
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
-  --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers and overload (default 6)
+  --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers, express and overload (default 6)
   --concurrency LIST  numbers of requests in flight at the same time, for writes and reads (default 1,16,64,256,1024)
   --only PART         measure only this part (repeatable). Default: the first four
                         callers     HTTP, many connections, single requests and large values, against etcd. HTTP needs wrk
@@ -115,9 +116,10 @@ export const help = `npm run bench [-- OPTIONS]
                         cold        the first seconds of a new group, one write at a time, against etcd
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
                         hosted      members inside ordinary and busy applications, with createNode and spawnNode, against etcd's Node client and BullMQ
+                        express     an Express application with sessions and a rate limit, against Redis
                         calls       functions, messages, system calls, timers, promises and CPU time of one call
                         mesh        connections, idle traffic and requests of a node and a client, in a small and a large mesh, and founding times
-  --load PATTERN      measure only the rows of callers, locks, queues, hosted, idle and calls that match this regular expression
+  --load PATTERN      measure only the rows of callers, locks, queues, hosted, idle, express and calls that match this regular expression
   --key               raftmesh uses an encryptionKey, and its HTTP gateway TLS. etcd and NATS use TLS for clients and peers. HashiCorp Raft
                       and Redis have no TLS. Not for ${PARTS_WITHOUT_KEY.join(', ')}
   --peers LIST        what to compare the client with: own,plain,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
@@ -129,6 +131,7 @@ export const help = `npm run bench [-- OPTIONS]
   --failovers N       number of times to kill and to freeze the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces and idle (default 1,100,1000). Takes six minutes for each, or more
   --groups LIST       numbers of namespaces for --only groups (default 100,1000)
+  --sessions N        number of sessions for --only express (default 200000)
   --rows LIST         rows for --only neighbours, each as NAME or NAME:SIZE (default: all). bench/README.md has the names
   --small             for --only neighbours: rows without a SIZE get their small size
   --kinds LIST        kinds of node for --only neighbours: spawnNode (default), createNode, or both
@@ -213,6 +216,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     minutes: Math.ceil(number(values.minutes, 60, 'minutes', 10_000)),
     ordinarySeconds: 60 * number(values.minutes, 3, 'minutes', 10_000),
     tuned: values.tuned === true,
+    sessions: Math.trunc(number(values.sessions, 200_000, 'sessions', 10_000_000)),
     failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
     namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000))),
     groups: (values.groups ?? '100,1000').split(',').map(text => Math.ceil(number(text, 1, 'groups', 100_000))),
@@ -283,6 +287,7 @@ interface Values {
   key?: boolean
   peers?: string
   failovers?: string
+  sessions?: string
   namespaces?: string
   groups?: string
   rows?: string
@@ -327,6 +332,7 @@ function parse (argv: readonly string[]): { values: Values } {
         key: { type: 'boolean' },
         peers: { type: 'string' },
         failovers: { type: 'string' },
+        sessions: { type: 'string' },
         namespaces: { type: 'string' },
         groups: { type: 'string' },
         rows: { type: 'string' },

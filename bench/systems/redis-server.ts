@@ -11,6 +11,7 @@ import { ServerProcess } from './server-process.js'
 export interface RedisServer extends AsyncDisposable {
   readonly port: number
   readonly version: string
+  readonly pids: readonly number[]
   /** Resolves when all replicas have all writes. Rejects if that takes more than 30 s. */
   awaitReplicas: () => Promise<void>
 }
@@ -19,9 +20,9 @@ const WAIT_MS = 30_000
 
 /**
  * Starts a Redis on the loopback interface, which syncs each write before it responds. Its replicas sync too, but it does not wait for
- * them. Returns undefined if no Redis is on the PATH.
+ * them. With `syncs: false`, it stores nothing. Returns undefined if no Redis is on the PATH.
  */
-export async function startRedis ({ replicas = 0 } = {}): Promise<RedisServer | undefined> {
+export async function startRedis ({ replicas = 0, syncs = true } = {}): Promise<RedisServer | undefined> {
   const { status, stdout } = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
   if (status !== 0) return undefined
   const port = await findFreePorts()
@@ -46,7 +47,8 @@ export async function startRedis ({ replicas = 0 } = {}): Promise<RedisServer | 
       const data = join(directory, String(i))
       await mkdir(data)
       servers.push(new ServerProcess(`redis-${i + 1}`, 'redis-server', [
-        '--bind', '127.0.0.1', '--port', String(port + i), '--dir', data, '--appendonly', 'yes', '--appendfsync', 'always', '--save', '',
+        '--bind', '127.0.0.1', '--port', String(port + i), '--dir', data, '--appendonly', syncs ? 'yes' : 'no', '--appendfsync', 'always',
+        '--save', '',
         ...i === 0 ? ['--repl-diskless-sync-delay', '0'] : ['--replicaof', '127.0.0.1', String(port)]
       ]))
       await started(servers[i])
@@ -56,7 +58,8 @@ export async function startRedis ({ replicas = 0 } = {}): Promise<RedisServer | 
     await stop()
     throw error
   }
-  return { port, version: /v=(\S+)/.exec(stdout)?.[1] ?? 'unknown', awaitReplicas, [Symbol.asyncDispose]: stop }
+  const pids = servers.map(({ pid }) => pid)
+  return { port, pids, version: /v=(\S+)/.exec(stdout)?.[1] ?? 'unknown', awaitReplicas, [Symbol.asyncDispose]: stop }
 }
 
 /** Starts one Redis for a comparison with BullMQ. Returns undefined, and says why, if no Redis is on the PATH. */

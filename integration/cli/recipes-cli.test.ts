@@ -60,6 +60,14 @@ describe('counters and keys that expire', () => {
     await expect.poll(async () => await type(['keys', NS, '--prefix', 'brief/']), { timeout: 30_000 }).toBe('')
   })
 
+  it('touch gives a key a new ttl, which increment prints', async () => {
+    await expect(type(['touch', NS, 'touched', '--ttl', '1h'])).rejects.toThrow('touched has no value')
+    await type(['set', NS, 'touched', '1'])
+    await expect(type(['touch', NS, 'touched'])).rejects.toThrow('touch needs --ttl')
+    expect(await type(['touch', NS, 'touched', '--ttl', '1h'])).toMatch(/^touched touched at revision \d+$/)
+    expect(JSON.parse(await type(['increment', NS, 'touched', '--json']))).toMatchObject({ value: 2, ttl: expect.any(Number) })
+  })
+
   it('increment keeps to --min and --max', async () => {
     expect(await type(['increment', NS, 'bounded', '--by=-1', '--min=-1', '--max', '0'])).toBe('-1')
     await expect(type(['increment', NS, 'bounded', '--by=-1', '--min=-1'])).rejects.toThrow('below the min of -1')

@@ -34,7 +34,9 @@ afterAll(async () => {
 })
 
 /** The parameters that routes require. */
-const queries: Readonly<Record<string, string>> = { 'POST /v1/kv/{key*}': '?increment=1', 'DELETE /v1/namespace': `?confirm=${NS}` }
+const queries: Readonly<Record<string, string>> = {
+  'POST /v1/kv/{key*}': '?increment=1', 'PATCH /v1/kv/{key*}': '?ttl=1h', 'DELETE /v1/namespace': `?confirm=${NS}`
+}
 /** The routes that may create their target. */
 const creating = ['PUT /v1/cron/{name}', 'PUT /v1/members/{peer}', 'PUT /v1/pool/namespaces/{name}']
 

@@ -62,6 +62,18 @@ describe('keys', () => {
     expect(await http.status('/v1/kv/brief/put?ttl=0', { method: 'PUT', body: 'v' })).toBe(400)
   })
 
+  it('are touched, and an increment tells the time left', async () => {
+    const [method, path] = ['PATCH', '/v1/kv/touched?ttl=10h']
+    expect([await http.status(path, { method }), await clusters[0].get('touched')]).toEqual([404, undefined])
+    expect(await http.json('/v1/kv/touched?increment=1&ttl=1h', { method: 'POST' })).toMatchObject({ value: 1, ttl: 3_600_000 })
+    const etag = (await http.call(path, { method, at: 1 })).headers.get('etag') ?? ''
+    const statuses = [await http.status(path, { method, headers: { 'if-match': etag } }), await http.status(path, { method, headers: { 'if-match': etag } })]
+    expect([...statuses, await http.status('/v1/kv/touched', { method })]).toEqual([200, 412, 400])
+    expect((await clusters[0].read('touched', { ttls: true })).row?.ttl).toBeGreaterThan(3_600_000)
+    const then = [{ type: 'touch', key: 'touched', ttl: 60_000 }, { type: 'increment', key: 'touched' }]
+    expect(await http.json('/v1/txn', { method: 'POST', body: { then } })).toMatchObject({ results: [{ touched: true }, { value: 2, ttl: 60_000 }] })
+  })
+
   it('keep their ttl with keepTtl', async () => {
     const ttlOf = async (): Promise<number | undefined> => (await clusters[0].scan({ key: 'kept', ttls: true })).rows[0].ttl
     await clusters[0].set('kept', 'a', { ttl: '1h' })

@@ -65,6 +65,7 @@ export const SLOW = [
   'test/storage/journal-crash.test.ts',
   'test/storage/node/journaled-store.test.ts',
   'test/storage/segments/runs.test.ts',
+  'integration/adapters/express-session.test.ts',
   'integration/adapters/socket-io.test.ts',
   'integration/api/deleted-names.test.ts',
   'integration/api/error-stacks.test.ts',
@@ -203,7 +204,7 @@ export const RISKS = [
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',
   'upgrade.test.ts',
-  'upgrade-locks.test.ts'
+  'upgrade-calls.test.ts'
 ].map(file => `integration/long/${file}`)
 
 /** More such tests, which load the whole machine on purpose. They run one by one, after the others. */

@@ -22,13 +22,14 @@ export function plainRow (row: Row | undefined): object | undefined {
 function plainResult (result: TxnOperationResult): object {
   if (result.type === 'get') return { ...result, row: plainRow(result.row) }
   if (result.type === 'scan') return { ...result, rows: result.rows.map(plainRow) }
+  if (result.type === 'increment') return { type: 'increment', value: result.value }
   return result.type === 'append' ? { ...result, key: text(result.key) } : result
 }
 
 /** A write, as the transaction that it stands for. */
 export interface WriteCall {
   readonly txn: Txn
-  readonly call: () => Promise<Written & { results?: readonly TxnOperationResult[], succeeded?: boolean, value?: number, deleted?: number }>
+  readonly call: () => Promise<Written & { results?: readonly TxnOperationResult[], succeeded?: boolean, value?: number, ttl?: number }>
   /** Whether it throws ConflictError if its comparison does not hold. */
   readonly isConditional?: boolean
 }
@@ -111,9 +112,15 @@ export class Ledger {
     const isRight = entry.version === undefined ? version !== this.versions.get(key) : version === entry.version
     this.world.check('same value', isRight, `${key} has the version ${version}, and a read before has shown ${this.versions.get(key)}`)
     this.versions.set(key, entry.version = version)
-    if (!hasTtls) return
-    const [end, endsAt] = [entry.end, Date.now() + (ttl ?? Infinity)]
-    const fits = end === undefined ? ttl === undefined : endsAt >= end.earliest && endsAt <= end.latest + this.#lateMs + CLEARANCE_MS
+    if (hasTtls) this.#checkTtl(key, this.keys, ttl)
+  }
+
+  /** Checks the time left that a call has returned, which has begun at `begunAt`. */
+  #checkTtl (key: string, keys: Keys, ttl: number | undefined, begunAt = Date.now()): void {
+    const [end, left] = [keys.get(key)?.end, ttl ?? Infinity]
+    const fits = end === undefined
+      ? ttl === undefined
+      : Date.now() + left + ROUNDING_MS >= end.earliest && begunAt + left <= end.latest + this.#lateMs + CLEARANCE_MS
     this.world.check('time', fits, () => `${key} has a ttl of ${ttl} at ${Date.now()}, and should end at ${inspect(end)}`)
   }
 
@@ -130,7 +137,8 @@ export class Ledger {
   get #isUncertain (): boolean { return this.keys.values().some(({ end }) => end !== undefined && end.earliest <= Date.now()) }
 
   #refusal (error: unknown): Error {
-    const { ConflictError, InvalidValueError, OutOfBoundsError, TooLargeError } = this.world.raftmesh
+    const { ConflictError, InvalidArgumentError, InvalidValueError, OutOfBoundsError, TooLargeError } = this.world.raftmesh
+    if (error instanceof InvalidArgumentError && error.message.includes('has a lease')) return error
     if ([ConflictError, InvalidValueError, OutOfBoundsError, TooLargeError].some(type => error instanceof type)) return error as Error
     throw error
   }
@@ -145,7 +153,8 @@ export class Ledger {
       if (isConditional === true && !succeeded) throw new Refusal('ConflictError')
       if (done === undefined) return this.compare(law, what, (outcome as Error).name, results)
       if (done.results !== undefined) this.compare(law, what, [done.succeeded, done.results.map(plainResult)], [succeeded, results])
-      else if ('value' in done || 'deleted' in done) this.compare(law, what, { ...results[0], ...done }, { ...done, ...results[0] })
+      else if ('value' in done || 'deleted' in done || 'touched' in done) this.compare(law, what, { ...results[0], ...done }, { ...done, ...results[0] })
+      if ('value' in done) this.#checkTtl((txn.then?.[0] as { key: string }).key, keys, done.ttl, begunAt)
       this.keys = keys
     } catch (error) {
       if (!(error instanceof Refusal)) throw error

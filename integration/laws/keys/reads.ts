@@ -51,11 +51,11 @@ export async function checkAll (ledger: Ledger, world: World): Promise<void> {
 }
 
 export const readSteps = [
-  ...often(4, step('read', fc.record({ program, keys: fc.array(key, { minLength: 1, maxLength: 20 }), current }), async (ledger: Ledger, world, drawn) => {
+  ...often(4, step('read', fc.record({ program, keys: fc.array(key, { minLength: 1, maxLength: 20 }), current, ttls: fc.boolean() }), async (ledger: Ledger, world, drawn) => {
     const [kv, options] = [world.handle(drawn.program), optionsOf(world, drawn.current)]
     const read = async (key: string): Promise<unknown[]> => {
-      const [{ row }, value, asText] = await Promise.all([kv.read(key, options), kv.get(key, options), kv.getText(key, options)])
-      if (row !== undefined) ledger.noteRow(row)
+      const [{ row }, value, asText] = await Promise.all([kv.read(key, { ...options, ttls: drawn.ttls }), kv.get(key, options), kv.getText(key, options)])
+      if (row !== undefined) ledger.noteRow(row, drawn.ttls)
       return [plainRow(row), value && text(value), asText]
     }
     await ledger.read('same value', 'read, get and getText', async () => await Promise.all(drawn.keys.map(read)),

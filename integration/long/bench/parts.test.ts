@@ -14,6 +14,7 @@ import { buildHttpLoad } from '../../../bench/systems/peers.js'
 import { RAFTMESH_HTTP } from '../../../bench/systems/raftmesh-system.js'
 import { root } from '../../api/linked-project.js'
 import { hasGo } from '../../support/go.js'
+import type { ExpressRow } from '../../../bench/scenarios/express.js'
 import type { CallerResult } from '../../../bench/scenarios/callers.js'
 import type { CallCost } from '../../../bench/scenarios/calls.js'
 import type { GroupsResult } from '../../../bench/scenarios/groups.js'
@@ -25,6 +26,7 @@ import type { AddressInfo } from 'node:net'
 
 interface Report {
   readonly calls: CallCost[]
+  readonly express: ExpressRow[]
   readonly callers: CallerResult[]
   readonly groups: GroupsResult[]
   readonly growth: GrowthResult
@@ -122,6 +124,12 @@ it('the part callers measures each load at its maximum and at half that of the s
       if (hasGo) expect(Math.abs((paced?.operations ?? NaN) - rate / 2), load).toBeLessThanOrEqual(1.01)
     }
   }
+})
+
+it('the part express finds the user of every request', async () => {
+  const { express } = await bench('--only', 'express', '--sessions', '1000', '--rounds', '1', '--seconds', '0.5', '--warmup', '0.5')
+  expect(express.filter(({ system }) => system === 'spawnNode').map(({ route }) => route)).toEqual(['unchanged', 'limited', 'changed'])
+  for (const { busy, paced } of express) expect([busy.errors, paced.errors, paced.operations > 0]).toEqual([{}, {}, true])
 })
 
 it('the part calls counts more work for a lock and for a job than for a write', async () => {
