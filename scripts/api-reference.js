@@ -14,7 +14,10 @@ const FOLDERS = [
   'addons/gateway', 'addons/keyv', 'addons/nestjs', 'addons/node-cron', 'addons/socket-io', 'spawn', 'testing'
 ]
 /** The names under which programs import the entry points, by the names that TypeDoc derives from their files. */
-const MODULES = new Map([['index', 'raftmesh'], ...FOLDERS.map(name => /** @type {const} */ ([name, `raftmesh/${basename(name)}`]))])
+const MODULES = new Map([
+  ['index', 'raftmesh'],
+  ...FOLDERS.map(name => /** @type {const} */ ([name, `raftmesh/${basename(name).replace('socket-io', 'socket.io')}`]))
+])
 
 /** @type {import('typedoc').TypeDocOptions & import('typedoc-plugin-markdown').PluginOptions} */
 const options = {

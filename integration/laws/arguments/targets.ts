@@ -96,6 +96,7 @@ export const TARGETS: Record<World['way'], Record<string, Target>> = {
     'raftmesh/gateway': async () => await loadModule('addons/gateway/index', async () => await import('../../../src/addons/gateway/index.js')),
     'raftmesh/keyv': keyv,
     'raftmesh/node-cron': nodeCron,
+    'raftmesh/socket.io': async () => await loadModule('addons/socket-io/index', async () => await import('../../../src/addons/socket-io/index.js')),
     Backups: scene => scene.world.raftmesh.openBackups(scene.path()),
     CommandSession: async scene => {
       const { ExactlyOnce, openCommandSession } = scene.world.raftmesh

@@ -1,4 +1,6 @@
 /** Makes an object of each public type, with some version of the package. The working directory gets their data. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { importEntry } from '../old-version.js'
 import type { Raftmesh } from '../old-version.js'
 import type { Client, Cluster, RaftNode } from '../../../src/index.js'
@@ -48,6 +50,9 @@ export async function makeSamples (checkout: string): Promise<{ samples: Sample[
   add('the package', {
     raftmesh, 'raftmesh/gateway': gateway, 'raftmesh/keyv': keyv, 'raftmesh/node-cron': nodeCron, 'raftmesh/spawn': spawn, 'raftmesh/testing': testing
   })
+  // The last release may lack the newer entry points.
+  const { exports } = JSON.parse(await readFile(join(checkout, 'package.json'), 'utf8')) as { exports: object }
+  if ('./socket.io' in exports) add('the package', { 'raftmesh/socket.io': await importEntry<object>(checkout, 'raftmesh/socket.io') })
   for (const [name, type] of Object.entries(raftmesh)) {
     if (name.endsWith('Error')) add('the package', { [name]: new (type as ErrorConstructor)('a message') })
   }
