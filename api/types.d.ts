@@ -798,6 +798,7 @@ declare module 'raftmesh' {
   }
   export interface Incremented extends Written {
     readonly value: number;
+    readonly ttl?: number | undefined;
   }
   export class InvalidArgumentError extends RaftMeshError {
     static readonly name: string;
@@ -928,10 +929,10 @@ declare module 'raftmesh' {
     readonly key: string;
     readonly keyBytes: Uint8Array;
   }
-  export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'increment' | 'keys'> {
+  export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'increment' | 'keys' | 'touch'> {
     set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>;
     get: (key: Key, options?: ReadOptions) => Promise<T | undefined>;
-    read: (key: Key, options?: ReadOptions) => Promise<JsonReadResult<T>>;
+    read: (key: Key, options?: ReadRowOptions) => Promise<JsonReadResult<T>>;
     update: (key: Key, change: (current: T | undefined) => Input | Promise<Input>, options?: JsonUpdateOptions) => Promise<T>;
     batch: (operations: ReadonlyArray<JsonBatchOperation<Input>>, options?: WriteOptions) => Promise<Written>;
     txn: <Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]>(txn: JsonTxn<Input, Then, Else>, options?: WriteOptions) => Promise<JsonTxnResult<T>>;
@@ -1100,9 +1101,10 @@ declare module 'raftmesh' {
     readonly namespace: string;
     set: (key: Key, value: Value, options?: SetOptions) => Promise<Written>;
     increment: (key: Key, by?: number, options?: IncrementOptions) => Promise<Incremented>;
+    touch: (key: Key, ttl: Duration, options?: WriteOptions) => Promise<Touched>;
     get: (key: Key, options?: ReadOptions) => Promise<Uint8Array | undefined>;
     getText: (key: Key, options?: ReadOptions) => Promise<string | undefined>;
-    read: (key: Key, options?: ReadOptions) => Promise<ReadResult>;
+    read: (key: Key, options?: ReadRowOptions) => Promise<ReadResult>;
     delete: (key: Key, options?: DeleteOptions) => Promise<Deleted>;
     deleteRange: (options: DeleteRangeOptions) => Promise<Deleted>;
     keys: (options?: KeysOptions) => Promise<string[]>;
@@ -1916,6 +1918,9 @@ declare module 'raftmesh' {
     readonly revision: number;
     readonly age: number;
   }
+  export interface ReadRowOptions extends ReadOptions {
+    ttls?: boolean | undefined;
+  }
   export interface ReadyOptions extends AbortOptions {
     timeout?: Duration | undefined;
     onProgress?: ((missing: string) => void) | undefined;
@@ -2046,11 +2051,10 @@ declare module 'raftmesh' {
     readonly concurrency?: number | undefined;
   }
   export type RunState = 'waiting' | 'claimed' | 'running' | 'done' | 'failed' | 'lost';
-  export interface ScanOptions extends ReadOptions, KeyRange {
+  export interface ScanOptions extends ReadRowOptions, KeyRange {
     after?: Key | undefined;
     limit?: number | undefined;
     keysOnly?: boolean | undefined;
-    ttls?: boolean | undefined;
     reverse?: boolean | undefined;
   }
   export type Schedule = string | {
@@ -2212,6 +2216,9 @@ declare module 'raftmesh' {
   export class TooManyOpenFilesError extends RaftMeshError {
     static readonly name: string;
   }
+  export interface Touched extends Written {
+    readonly touched: boolean;
+  }
   export interface TurnOptions extends LeaseOptions {
     wait?: Duration | undefined;
   }
@@ -2232,6 +2239,10 @@ declare module 'raftmesh' {
   } | {
     type: 'get';
     key: Key;
+  } | {
+    type: 'touch';
+    key: Key;
+    ttl: Duration;
   } | ({
     type: 'scan';
     limit?: number | undefined;
@@ -2260,6 +2271,10 @@ declare module 'raftmesh' {
   } | {
     readonly type: 'increment';
     readonly value: number;
+    readonly ttl?: number | undefined;
+  } | {
+    readonly type: 'touch';
+    readonly touched: boolean;
   } | {
     readonly type: 'scan';
     readonly rows: readonly Row[];
@@ -2353,6 +2368,57 @@ declare module 'raftmesh' {
   export function restoreGroup(source: AsyncIterable<Uint8Array>, options: RestoreOptions): Promise<Restored>;
 }
 
+declare module 'raftmesh/express-rate-limit' {
+  import { KeyValue } from 'raftmesh';
+  export {};
+  export class RaftmeshRateLimitStore {
+    readonly localKeys = false;
+    readonly prefix: string;
+    constructor(handle: KeyValue, options?: RaftmeshRateLimitStoreOptions);
+    init({ windowMs }: {
+      readonly windowMs: number;
+    }): void;
+    increment(key: string): Promise<RateLimitHits>;
+    decrement(key: string): Promise<void>;
+    get(key: string): Promise<RateLimitHits | undefined>;
+    resetKey(key: string): Promise<void>;
+    resetAll(): Promise<void>;
+  }
+  export interface RaftmeshRateLimitStoreOptions {
+    readonly prefix?: string | undefined;
+  }
+  export interface RateLimitHits {
+    totalHits: number;
+    resetTime: Date;
+  }
+}
+
+declare module 'raftmesh/express-session' {
+  import type { EventEmitter } from 'node:events';
+  import { Duration } from 'raftmesh';
+  import { KeyValue } from 'raftmesh';
+  export {};
+  export class RaftmeshSessionStore extends EventEmitter {
+    constructor(handle: KeyValue, options?: RaftmeshSessionStoreOptions);
+    get<Session = Record<string, unknown>>(id: string, callback: SessionCallback<Session | null>): void;
+    set(id: string, session: object, callback?: SessionCallback): void;
+    compareAndSet(id: string, expectedGeneration: string, session: object, callback?: SessionCallback): void;
+    touch(id: string, session: object, callback?: SessionCallback): void;
+    destroy(id: string, callback?: SessionCallback): void;
+    all<Session = Record<string, unknown>>(callback: SessionCallback<Session[]>): void;
+    length(callback: SessionCallback<number>): void;
+    clear(callback?: SessionCallback): void;
+    regenerate(request: object, callback?: SessionCallback): void;
+    load<Session = Record<string, unknown>>(id: string, callback: SessionCallback<Session>): void;
+    createSession<Session = Record<string, unknown>>(request: object, data: object): Session;
+  }
+  export interface RaftmeshSessionStoreOptions {
+    readonly prefix?: string | undefined;
+    readonly ttl?: Duration | undefined;
+  }
+  export type SessionCallback<Result = undefined> = (error: Error | null, result?: Result) => void;
+}
+
 declare module 'raftmesh/gateway' {
   import type { IncomingMessage } from 'node:http';
   import type { ServerResponse } from 'node:http';
@@ -2391,8 +2457,23 @@ declare module 'raftmesh/keyv' {
     set namespace(namespace: string | undefined);
     get<Value = string>(key: string): Promise<Value | undefined>;
     getMany<Value = string>(keys: readonly string[]): Promise<Array<Value | undefined>>;
-    set(key: string, value: string, ttl?: number): Promise<void>;
+    has(key: string): Promise<boolean>;
+    hasMany(keys: readonly string[]): Promise<boolean[]>;
+    set(key: string, value: string, ttl?: number): Promise<boolean>;
+    setMany(entries: ReadonlyArray<{
+      key: string;
+      value: unknown;
+      ttl?: number | undefined;
+      expires?: number | undefined;
+    }>): Promise<boolean[]>;
+    setMany(entries: ReadonlyArray<{
+      key: string;
+      value: unknown;
+      ttl?: number | undefined;
+    }>): Promise<void>;
     delete(key: string): Promise<boolean>;
+    deleteMany(keys: readonly string[]): Promise<boolean[]>;
+    deleteMany(keys: string[]): Promise<boolean>;
     clear(): Promise<void>;
     iterator<Value = string>(): AsyncGenerator<[
       string,
@@ -2473,6 +2554,17 @@ declare module 'raftmesh/node-cron' {
   export interface RaftmeshCoordinatorOptions {
     readonly prefix?: string | undefined;
   }
+}
+
+declare module 'raftmesh/socket.io' {
+  import type { Adapter } from 'socket.io-adapter';
+  import { KeyValue } from 'raftmesh';
+  export {};
+  export interface SocketIoAdapterOptions {
+    readonly topic?: string | undefined;
+    readonly onError?: ((error: Error) => void) | undefined;
+  }
+  export function createAdapter(handle: KeyValue, options?: SocketIoAdapterOptions): (namespace: object) => Adapter;
 }
 
 declare module 'raftmesh/spawn' {
@@ -2735,6 +2827,7 @@ declare module 'raftmesh/spawn' {
   import { RaftNodeEvents } from 'raftmesh';
   import { ReadOptions } from 'raftmesh';
   import { ReadResult } from 'raftmesh';
+  import { ReadRowOptions } from 'raftmesh';
   import { ReadyOptions } from 'raftmesh';
   import { Recipes } from 'raftmesh';
   import { RelayOptions } from 'raftmesh';
@@ -2789,6 +2882,7 @@ declare module 'raftmesh/spawn' {
   import { TimeoutOptions } from 'raftmesh';
   import { TooLargeError } from 'raftmesh';
   import { TooManyOpenFilesError } from 'raftmesh';
+  import { Touched } from 'raftmesh';
   import { TurnOptions } from 'raftmesh';
   import { Txn } from 'raftmesh';
   import { TxnOperation } from 'raftmesh';
@@ -3069,6 +3163,7 @@ declare module 'raftmesh/spawn' {
   export { RaftNodeEvents };
   export { ReadOptions };
   export { ReadResult };
+  export { ReadRowOptions };
   export { ReadyOptions };
   export { Recipes };
   export { RelayOptions };
@@ -3139,6 +3234,7 @@ declare module 'raftmesh/spawn' {
   export { TimeoutOptions };
   export { TooLargeError };
   export { TooManyOpenFilesError };
+  export { Touched };
   export { TurnOptions };
   export { Txn };
   export { TxnOperation };

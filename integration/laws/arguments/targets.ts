@@ -94,6 +94,8 @@ export const TARGETS: Record<World['way'], Record<string, Target>> = {
     ...OF_HANDLE,
     raftmesh: ({ world }) => world.raftmesh,
     'raftmesh/gateway': async () => await loadModule('addons/gateway/index', async () => await import('../../../src/addons/gateway/index.js')),
+    'raftmesh/express-rate-limit': async () => await loadModule('addons/express-rate-limit/index', async () => await import('../../../src/addons/express-rate-limit/index.js')),
+    'raftmesh/express-session': async () => await loadModule('addons/express-session/index', async () => await import('../../../src/addons/express-session/index.js')),
     'raftmesh/keyv': keyv,
     'raftmesh/node-cron': nodeCron,
     'raftmesh/socket.io': async () => await loadModule('addons/socket-io/index', async () => await import('../../../src/addons/socket-io/index.js')),
@@ -121,6 +123,7 @@ async function nodeCron () { return await loadModule('addons/node-cron/index', a
 /** The types and methods that no way calls, by the reason. */
 export const LEFT_OUT: Record<string, readonly string[]> = {
   'raftmesh or a server calls them, and not the program': ['CommandTarget', 'ExactlyOnce', 'Gateway', 'Logger', 'StateMachine'],
+  'the middleware of Express makes their arguments': ['RaftmeshRateLimitStore', 'RaftmeshSessionStore'],
   'it starts a process for each call, which passes the options to createNode': ['raftmesh/spawn'],
   'they need an application of Nest, or are tools for tests': [
     'raftmesh/nestjs', 'RaftmeshHealthIndicator', 'raftmesh/testing', 'TestMesh', 'TestNode'

@@ -140,6 +140,8 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
   it('shares its classes between entry points, and keeps their names', async () => {
     expect(await evaluate(app, `
       import { InvalidArgumentError, migrationReport } from 'raftmesh'
+      import { RaftmeshRateLimitStore } from 'raftmesh/express-rate-limit'
+      import { RaftmeshSessionStore } from 'raftmesh/express-session'
       import { gateway, serveHttp } from 'raftmesh/gateway'
       import { RaftmeshStore } from 'raftmesh/keyv'
       import { RaftmeshCoordinator } from 'raftmesh/node-cron'
@@ -149,7 +151,8 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
       const wrong = { unknown: true }
       const errors = await Promise.all([
         async () => new RaftmeshStore(cluster, wrong), async () => new RaftmeshCoordinator(cluster, wrong), async () => gateway(node, wrong),
-        () => testMesh(wrong), () => migrationReport(wrong)
+        () => testMesh(wrong), () => migrationReport(wrong),
+        async () => new RaftmeshSessionStore(cluster, wrong), async () => new RaftmeshRateLimitStore(cluster, wrong)
       ].map(call => call().catch(error => error)))
       await cluster.set('greeting', 'hello')
       const web = await serveHttp(node, { secret: false, port: 0 })
@@ -160,7 +163,7 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
         names: errors.map(error => error instanceof InvalidArgumentError && error.name), stack: errors[0].stack, value, page
       }))`)
     ).toEqual({
-      names: Array(5).fill('InvalidArgumentError'),
+      names: Array(7).fill('InvalidArgumentError'),
       stack: expect.stringMatching(/at checkOptions [^]*at new RaftmeshStore /),
       value: expect.stringContaining('hello'),
       page: expect.stringContaining('<title>')

@@ -34,9 +34,9 @@ export function encodeSession (session: SessionData, defaultTtl: number): NewSes
   if (typeof session !== 'object' || session === null) {
     throw new InvalidArgumentError(`A session must be an object, got ${describe(session)}`)
   }
-  const { expires: given, originalExpires: _loaded, ...settings } = session.cookie?.toJSON?.() ?? session.cookie ?? {}
-  const maxAge = maxAgeOf(settings)
-  const cookie = session.cookie && (maxAge === undefined ? { ...settings, expires: given } : settings)
+  const settings = session.cookie?.toJSON?.() ?? session.cookie
+  const [given, maxAge] = [settings?.expires, maxAgeOf(settings)]
+  const cookie = settings && { ...settings, expires: maxAge === undefined ? given : undefined, originalExpires: undefined }
   const now = Date.now()
   // A cookie that ends with the browser has null or false.
   const date = given === null || given === false ? NaN : new Date(given as string).getTime()

@@ -111,7 +111,7 @@ export class Sessions {
       await write(known.unchanged('createRevision'), endOf(Math.max(next.expires, Date.now() + next.lifetime)))
   }
 
-  /** Stores the cookie and the expiry of a session. It leaves the other fields as they are, because another request may have changed them. */
+  /** Stores the cookie and the expiry of a session. It leaves the other fields, because another request may have changed them. */
   async #renew (next: NewSession, first: Known): Promise<Known | undefined> {
     for (let known = first; ;) {
       const hasCookie = known.json.cookie === next.cookie

@@ -111,7 +111,7 @@ export class RaftmeshSessionStore extends EventEmitter {
     const classes = this.#classes ??= this.#findClasses(request)
     const { expires, originalMaxAge, ...settings } = (data as SessionData).cookie ?? {}
     // The setter of `expires` computes another `originalMaxAge`, so that comes last.
-    const cookie: unknown = Object.assign(Object.create(classes.cookie), settings, {
+    const cookie: unknown = Object.assign(Object.create(classes.cookie), { path: '/', httpOnly: true }, settings, {
       expires: typeof expires === 'string' ? new Date(expires) : expires ?? null, originalMaxAge
     })
     const session = new classes.Session(request, Object.assign(data, { cookie }))

@@ -146,8 +146,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async increment (key: Key, by?: number, options?: IncrementOptions): Promise<Incremented> {
     const { revision, results: [result] } = await this.#transact('increment', toIncrement(key, by, options), options)
     if (result?.type !== 'increment') throw unreadableResult('it has no number')
-    const { type: _type, ...counter } = result
-    return { revision, ...counter }
+    const { value, ttl } = result
+    return ttl === undefined ? { revision, value } : { revision, value, ttl }
   }
 
   async touch (key: Key, ttl: Duration, options?: WriteOptions): Promise<Touched> {

@@ -52,7 +52,12 @@ export async function makeSamples (checkout: string): Promise<{ samples: Sample[
   })
   // The last release may lack the newer entry points.
   const { exports } = JSON.parse(await readFile(join(checkout, 'package.json'), 'utf8')) as { exports: object }
-  if ('./socket.io' in exports) add('the package', { 'raftmesh/socket.io': await importEntry<object>(checkout, 'raftmesh/socket.io') })
+  const newer: Record<string, Record<string, new (handle: object) => object>> = {}
+  for (const name of ['express-rate-limit', 'express-session', 'socket.io'].filter(name => `./${name}` in exports)) {
+    newer[`raftmesh/${name}`] = await importEntry(checkout, `raftmesh/${name}`)
+  }
+  add('the package', newer)
+  const stores = Object.values(newer).flatMap(entry => Object.entries(entry)).filter(([name]) => name.endsWith('Store'))
   for (const [name, type] of Object.entries(raftmesh)) {
     if (name.endsWith('Error')) add('the package', { [name]: new (type as ErrorConstructor)('a message') })
   }
@@ -65,7 +70,10 @@ export async function makeSamples (checkout: string): Promise<{ samples: Sample[
     const cluster = await own.join(NAMESPACE, { ...ALONE, encryptionKey })
     await cluster.ready()
     const client = own.client(NAMESPACE, { encryptionKey, operatorToken: SECRET, peers: own.addresses() })
-    const adapters = { RaftmeshStore: new keyv.RaftmeshStore(cluster), RaftmeshCoordinator: new nodeCron.RaftmeshCoordinator(cluster) }
+    const adapters = {
+      RaftmeshStore: new keyv.RaftmeshStore(cluster), RaftmeshCoordinator: new nodeCron.RaftmeshCoordinator(cluster),
+      ...Object.fromEntries(stores.map(([name, Store]) => [name, new Store(cluster)]))
+    }
     add(`member of ${kind}`, { Cluster: cluster, ...await objectsOf(cluster, 'member'), ...adapters })
     add(`client of ${kind}`, { Client: client, ...await objectsOf(client, 'client') })
   }
