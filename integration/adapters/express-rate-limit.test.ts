@@ -1,6 +1,7 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import express from 'express'
 import { rateLimit } from 'express-rate-limit'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { RaftmeshRateLimitStore } from '../../src/addons/express-rate-limit/index.js'
 import { InvalidArgumentError } from '../../src/index.js'
 import { testMesh } from '../../src/testing/index.js'
@@ -52,6 +53,27 @@ it('counts only the requests that are not skipped', async () => {
     expect((await fetch(`${url}/${path}`)).status).toBe(status)
     await expect.poll(async () => await handles[1].getText('skip/ann')).toBe(hits)
   }
+})
+
+it('takes no hit of an earlier window back from the next one, however slow the calls are', async () => {
+  const client = await mesh.client()
+  const store = new RaftmeshRateLimitStore(client, { prefix: 'late/' })
+  store.init({ windowMs: HOUR, skipSuccessfulRequests: true })
+  const [increment, txn] = [client.increment.bind(client), client.txn.bind(client)]
+  let answeredAt = 0
+  vi.spyOn(client, 'increment').mockImplementationOnce(async (...call) => {
+    const done = await increment(...call)
+    answeredAt = Date.now()
+    return await sleep(20, done)
+  })
+  expect(Number((await store.increment('ann')).resetTime)).toBeLessThanOrEqual(answeredAt + HOUR)
+  vi.spyOn(client, 'txn').mockImplementationOnce(async (...call) => {
+    await store.resetKey('ann')
+    await store.increment('ann')
+    return await txn(...call)
+  })
+  await store.decrement('ann')
+  expect((await store.get('ann'))?.totalHits).toBe(1)
 })
 
 it('fails a request that it cannot count', async () => {

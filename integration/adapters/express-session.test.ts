@@ -225,6 +225,36 @@ describe('the store', () => {
     expect(leftOf(await get('a')) / HOUR).toBeCloseTo(1, 1)
   })
 
+  it('lets no save of an old object shorten a session, as that of a socket', async () => {
+    const { get, set, touch } = open()
+    await set('a', { cookie: cookieFor(HOUR) })
+    const old = Object.assign(await get('a'), { cookie: cookieFor(-HOUR, HOUR) })
+    for (const [save, user] of [[set, 'ann'], [set, 'bob'], [set, 'bob'], [touch, 'bob']] as const) {
+      await save('a', Object.assign(old, { user }))
+      expect(leftOf(await get('a')) / HOUR).toBeCloseTo(1, 1)
+    }
+    await set('a', Object.assign(old, { cookie: cookieFor(0) }))
+    expect(await get('a')).toBeNull()
+  })
+
+  it('fails the change of a session that has expired since it was loaded', async () => {
+    const { get, set } = open()
+    const session = { cookie: cookieFor(50) }
+    await set('a', session)
+    await expect.poll(async () => await get('a'), { timeout: 30_000 }).toBeNull()
+    await expect(set('a', Object.assign(session, { user: 'ann' }))).rejects.toThrow('its changes were not saved')
+  })
+
+  it('revives no session of a list, and refuses a ttl without a unit', async () => {
+    const { get, set, destroy, call } = open()
+    await set('a', { cookie: {} })
+    const [listed] = await call<Data[]>('all')()
+    await destroy('a')
+    await set('a', listed)
+    expect(await get('a')).toBeNull()
+    for (const ttl of [86_400, '86400']) expect(() => new RaftmeshSessionStore(handles[0], { ttl: ttl as string })).toThrow('write "86400s"')
+  })
+
   it('tells a loaded session from a new one with the same id', async () => {
     const { get, set, touch, destroy } = open()
     const created = { user: 'ann', cookie: {} }

@@ -34,6 +34,8 @@ export class RaftmeshRateLimitStore {
   readonly prefix: string
   readonly #handle: KeyValue
   #windowMs: unknown
+  /** The highest revision of an increment. Undefined unless the limiter itself takes hits back. */
+  #revision: number | undefined
 
   constructor (handle: KeyValue, options: RaftmeshRateLimitStoreOptions = {}) {
     checkOptions(options, ['prefix'], 'the options of RaftmeshRateLimitStore')
@@ -48,23 +50,31 @@ export class RaftmeshRateLimitStore {
   }
 
   /** express-rate-limit calls this with its options. */
-  init ({ windowMs }: { readonly windowMs: number }): void { this.#windowMs = windowMs }
+  init (options: { readonly windowMs: number, readonly skipFailedRequests?: boolean, readonly skipSuccessfulRequests?: boolean }): void {
+    this.#windowMs = options.windowMs
+    if (options.skipFailedRequests === true || options.skipSuccessfulRequests === true) this.#revision ??= 0
+  }
 
   async increment (key: string): Promise<RateLimitHits> {
-    const { value, ttl } = await this.#handle.increment(this.prefix + key, 1, { ttl: this.#window })
-    return this.#hits(value, ttl)
+    const askedAt = Date.now()
+    const { value, ttl, revision } = await this.#handle.increment(this.prefix + key, 1, { ttl: this.#window })
+    if (this.#revision !== undefined) this.#revision = Math.max(this.#revision, revision)
+    return this.#hits(value, askedAt, ttl)
   }
 
   /** Takes a hit back, if the caller has any. */
   async decrement (key: string): Promise<void> {
     const own = this.prefix + key
-    await this.#handle.txn({ compare: [{ key: own, counter: { above: 0 } }], then: [{ type: 'increment', key: own, by: -1 }] })
+    // The limiter calls this only within the window of the hit. The write may arrive in the next one, whose key is younger than every hit.
+    const ofWindow = this.#revision === undefined ? {} : { createRevision: { below: this.#revision + 1 } }
+    await this.#handle.txn({ compare: [{ key: own, counter: { above: 0 }, ...ofWindow }], then: [{ type: 'increment', key: own, by: -1 }] })
   }
 
   /** Returns undefined if the caller has no window. */
   async get (key: string): Promise<RateLimitHits | undefined> {
+    const askedAt = Date.now()
     const { row } = await this.#handle.read(this.prefix + key, { ttls: true })
-    return row && this.#hits(Number(toString(row.value)), row.ttl)
+    return row && this.#hits(Number(toString(row.value)), askedAt, row.ttl)
   }
 
   async resetKey (key: string): Promise<void> { await this.#handle.delete(this.prefix + key) }
@@ -78,6 +88,6 @@ export class RaftmeshRateLimitStore {
     return checkNumber(this.#windowMs, 0, 'windowMs', { min: 1, max: MAX_KEY_TTL })
   }
 
-  /** A group with members of 0.8.0 reports no time left. A whole window is then never too early. */
-  #hits (totalHits: number, ttl = this.#window): RateLimitHits { return { totalHits, resetTime: new Date(Date.now() + ttl) } }
+  /** Counts from the request, so that a late response cannot move the end into the next window. A group with 0.8.0 reports no `ttl`. */
+  #hits (totalHits: number, askedAt: number, ttl = this.#window): RateLimitHits { return { totalHits, resetTime: new Date(askedAt + ttl) } }
 }

@@ -1,9 +1,9 @@
 import { toString } from 'uint8arrays/to-string'
 import { describe } from '../../base/arguments.js'
 import { MAX_KEY_TTL } from '../../base/size-limits.js'
-import { InvalidArgumentError } from '../../errors.js'
+import { ConflictError, InvalidArgumentError } from '../../errors.js'
 import { decodeSession, encodeSession, withCookie } from './session-json.js'
-import type { Comparison, KeyValue, TxnOperation } from '../../recipes/key-value.js'
+import type { Comparison, KeyValue, Row, TxnOperation } from '../../recipes/key-value.js'
 import type { NewSession, SessionData, SessionJson } from './session-json.js'
 
 /** The part of its lifetime by which a key may outlast its session. Uses within that time need no write. */
@@ -33,6 +33,16 @@ class Known {
   covers ({ expires, lifetime }: NewSession): boolean { return this.endsAt >= expires && this.endsAt <= expires + lifetime * SLACK }
 }
 
+/** Without a `value`, the key is only touched. */
+interface Write {
+  readonly key: string
+  readonly json: SessionJson
+  readonly value: string | undefined
+  readonly endsAt: number
+  readonly keepsTtl?: boolean
+  readonly isNewKey?: boolean
+}
+
 interface Loaded { readonly known: Known, readonly session: SessionData, readonly createRevision: number }
 
 /**
@@ -47,8 +57,18 @@ export class Sessions {
 
   async get (id: string): Promise<SessionData | null> {
     const loaded = await this.#load(this.#keyOf(id))
-    if (loaded === undefined) return null
-    const { session, known } = loaded
+    return loaded === undefined ? null : this.#handOut(loaded)
+  }
+
+  async all (): Promise<SessionData[]> {
+    const askedAt = Date.now()
+    return await Array.fromAsync(this.kv.rows({ prefix: this.prefix, ttls: true }), row => {
+      const key = toString(row.key)
+      return Object.assign(this.#handOut(loadedOf(key, row, askedAt)), { id: key.slice(this.prefix.length) })
+    })
+  }
+
+  #handOut ({ session, known }: Loaded): SessionData {
     this.#known.set(session, known)
     if (known.json.generation !== undefined) session[KNOWN_FIELD] = known
     return session
@@ -99,29 +119,36 @@ export class Sessions {
     return await saving
   }
 
-  async #write (key: string, next: NewSession, known: Known | undefined): Promise<Known | undefined> {
-    if (known === undefined) return await this.#commit(key, next, [], endOf(next.expires), next.text)
-    if (next.text === known.json.text && !known.isUnsure) return await this.#renew(next, known)
+  async #write (key: string, given: NewSession, known: Known | undefined): Promise<Known | undefined> {
+    const value = given.text
+    if (known === undefined) return await this.#commit({ key, json: given, value, endsAt: endOf(given.expires) })
+    if (value === known.json.text && !known.isUnsure) return await this.#renew(given, known)
     known.isUnsure = true
-    const isNewKey = next.generation !== known.json.generation
-    const write = async (condition: Comparison, endsAt: number): Promise<Known | undefined> =>
-      await this.#commit(key, next, [condition], endsAt, next.text, isNewKey)
-    // If another request has renewed the session meanwhile, the expiry of a slow one would be too early.
-    return await write(known.unchanged('modRevision'), known.covers(next) ? known.endsAt : endOf(next.expires)) ??
-      await write(known.unchanged('createRevision'), endOf(Math.max(next.expires, Date.now() + next.lifetime)))
+    const next = usedNow(given)
+    const write = { key, json: next, value, isNewKey: next.generation !== known.json.generation }
+    const kept = known.covers(next) && !write.isNewKey
+      ? await this.#commit({ ...write, keepsTtl: true, endsAt: known.endsAt }, known.unchanged('modRevision'))
+      : undefined
+    const written = kept ?? await this.#commit({ ...write, endsAt: endOf(next.expires) }, known.unchanged('createRevision'))
+    // After a logout, the change has no use. After an expiry, it may be a login that the program is about to confirm.
+    if (written === undefined && next.generation === undefined && Date.now() >= known.endsAt) {
+      throw new ConflictError('The session has ended since it was loaded, so its changes were not saved: call regenerate for a new one')
+    }
+    return written
   }
 
   /** Stores the cookie and the expiry of a session. It leaves the other fields, because another request may have changed them. */
-  async #renew (next: NewSession, first: Known): Promise<Known | undefined> {
+  async #renew (given: NewSession, first: Known): Promise<Known | undefined> {
+    const [{ key }, next] = [first, usedNow(given)]
     for (let known = first; ;) {
       const hasCookie = known.json.cookie === next.cookie
       if (hasCookie && (known === first ? known.covers(next) : known.endsAt >= next.expires)) return first
       const json = hasCookie ? known.json : withCookie(known.json, next)
-      const compare = [known.unchanged('modRevision')]
-      const renewed = await this.#commit(known.key, json, compare, endOf(next.expires), hasCookie ? undefined : json.text)
+      const write = { key, json, value: hasCookie ? undefined : json.text, endsAt: endOf(next.expires) }
+      const renewed = await this.#commit(write, known.unchanged('modRevision'))
       // The session still has the fields of its first read, so only these tell whether a later save changes something.
       if (renewed !== undefined) return known === first ? renewed : first
-      const current = await this.#load(known.key)
+      const current = await this.#load(key)
       if (current === undefined || current.createRevision > first.revision) return undefined
       // The other request has chosen another lifetime, which stands.
       if (current.known.json.cookie !== first.json.cookie) return first
@@ -129,23 +156,16 @@ export class Sessions {
     }
   }
 
-  /** Writes `value`, or only touches the key. Returns undefined if a comparison fails. */
-  async #commit (
-    key: string, json: SessionJson, compare: Comparison[], endsAt: number, value: string | undefined, isNewKey = false
-  ): Promise<Known | undefined> {
-    const ttl = Math.min(endsAt - Date.now(), MAX_KEY_TTL)
-    const deletion: TxnOperation[] = isNewKey || ttl < 1 ? [{ type: 'delete', key }] : []
-    const write: TxnOperation[] = ttl < 1 ? [] : [value === undefined ? { type: 'touch', key, ttl } : { type: 'set', key, value, ttl }]
-    const { succeeded, revision } = await this.kv.txn({ compare, then: [...deletion, ...write] })
-    return succeeded ? new Known(key, json, revision, endsAt) : undefined
+  /** Returns undefined if the condition does not hold. */
+  async #commit (write: Write, condition?: Comparison): Promise<Known | undefined> {
+    const { succeeded, revision } = await this.kv.txn({ compare: condition === undefined ? [] : [condition], then: operationsOf(write) })
+    return succeeded ? new Known(write.key, write.json, revision, write.endsAt) : undefined
   }
 
   async #load (key: string): Promise<Loaded | undefined> {
     const askedAt = Date.now()
     const { row } = await this.kv.read(key, { ttls: true })
-    if (row === undefined) return undefined
-    const { session, ...json } = decodeSession(key, toString(row.value), row.ttl)
-    return { known: new Known(key, json, row.modRevision, askedAt + (row.ttl ?? 0)), session, createRevision: row.createRevision }
+    return row && loadedOf(key, row, askedAt)
   }
 
   #keyOf (id: string): string {
@@ -154,4 +174,21 @@ export class Sessions {
   }
 }
 
+function loadedOf (key: string, { value, ttl, modRevision, createRevision }: Row, askedAt: number): Loaded {
+  const { session, ...json } = decodeSession(key, toString(value), ttl)
+  return { known: new Known(key, json, modRevision, askedAt + (ttl ?? 0)), session, createRevision }
+}
+
+/** A save of a session that exists is a use. Its cookie may be much older, as that of a socket, and must not shorten it. */
+const usedNow = (next: NewSession): NewSession => ({ ...next, expires: Math.max(next.expires, Date.now() + next.lifetime) })
+
 const endOf = (expires: number): number => expires + Math.max(0, expires - Date.now()) * WRITTEN_SLACK
+
+function operationsOf ({ key, value, endsAt, keepsTtl = false, isNewKey = false }: Write): TxnOperation[] {
+  const ttl = Math.min(endsAt - Date.now(), MAX_KEY_TTL)
+  if (ttl < 1) return [{ type: 'delete', key }]
+  if (value === undefined) return [{ type: 'touch', key, ttl }]
+  // A kept ttl leaves the index of due times as it is, which saves two of four rows.
+  const set: TxnOperation = keepsTtl ? { type: 'set', key, value, keepTtl: true } : { type: 'set', key, value, ttl }
+  return isNewKey ? [{ type: 'delete', key }, set] : [set]
+}

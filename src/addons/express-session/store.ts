@@ -1,5 +1,4 @@
 import { EventEmitter } from 'node:events'
-import { toString } from 'uint8arrays/to-string'
 import { checkDuration, checkOptions, describe } from '../../base/arguments.js'
 import { printAs } from '../../base/print-as.js'
 import { MAX_KEY_TTL } from '../../base/size-limits.js'
@@ -8,17 +7,15 @@ import { ConflictError, InvalidArgumentError, messageOf, UnavailableError } from
 import { deletePrefix } from '../../recipes/shared/bulk-writer.js'
 import { checkHandle } from '../../recipes/shared/check-handle.js'
 import { checkName } from '../../recipes/shared/names.js'
-import { decodeSession } from './session-json.js'
 import { Sessions } from './sessions.js'
-import type { Duration } from '../../base/values.js'
 import type { KeyValue } from '../../recipes/key-value.js'
 import type { SessionData } from './session-json.js'
 
 export interface RaftmeshSessionStoreOptions {
   /** Beginning of all keys of the store. Default `session/`. */
   readonly prefix?: string | undefined
-  /** How long a session lasts after its last use, if its cookie has neither `maxAge` nor `expires`. Default one day. */
-  readonly ttl?: Duration | undefined
+  /** How long a session lasts after its last use, if its cookie has neither `maxAge` nor `expires`. It needs a unit. Default `'1d'`. */
+  readonly ttl?: string | undefined
 }
 
 /** A callback in the style of Node.js. */
@@ -49,6 +46,10 @@ export class RaftmeshSessionStore extends EventEmitter {
     checkOptions(options, ['prefix', 'ttl'], 'the options of RaftmeshSessionStore')
     this.#handle = checkHandle(handle, 'RaftmeshSessionStore')
     this.#prefix = checkName(options.prefix ?? 'session/', 'prefix')
+    if (typeof options.ttl === 'number' || /^[\s\d._]+$/.test(String(options.ttl))) {
+      throw new InvalidArgumentError(`The ttl of sessions needs a unit, because other stores count it in seconds: write "${options.ttl}s" ` +
+        `or "${options.ttl}ms"`)
+    }
     this.#sessions = new Sessions(handle, this.#prefix, checkDuration(options.ttl, DAY_MS, 'ttl', { min: 1, max: MAX_KEY_TTL }))
   }
 
@@ -57,7 +58,10 @@ export class RaftmeshSessionStore extends EventEmitter {
     this.#answer(checkCallback(callback, 'get'), this.#sessions.get(id) as Promise<Session | null>)
   }
 
-  /** Saves a session. If it was loaded from this store, and has been destroyed or has expired since, the call succeeds and does nothing. */
+  /**
+   * Saves a session. If it was loaded from this store and has been destroyed since, the call succeeds and does nothing. If it has changed,
+   * and its time is over, the call fails with ConflictError.
+   */
   set (id: string, session: object, callback?: SessionCallback): void {
     this.#answer(callback, this.#sessions.set(id, session as SessionData))
   }
@@ -77,10 +81,7 @@ export class RaftmeshSessionStore extends EventEmitter {
 
   /** Lists all sessions as of one revision, each with its `id`. */
   all<Session = Record<string, unknown>> (callback: SessionCallback<Session[]>): void {
-    this.#answer(checkCallback(callback, 'all'), Array.fromAsync(this.#handle.rows({ prefix: this.#prefix, ttls: true }), row => {
-      const key = toString(row.key)
-      return { ...decodeSession(key, toString(row.value), row.ttl).session, id: key.slice(this.#prefix.length) } as Session
-    }))
+    this.#answer(checkCallback(callback, 'all'), this.#sessions.all() as Promise<Session[]>)
   }
 
   /** Counts the sessions, by listing their keys. */

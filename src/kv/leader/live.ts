@@ -1,9 +1,9 @@
-import { BusyError, InvalidArgumentError, NotLeaderError } from '../../errors.js'
+import { BusyError, ConflictError, InvalidArgumentError, NotLeaderError } from '../../errors.js'
 import { Fifo } from '../../base/async/fifo.js'
 import { binarySearch } from '../../base/binary-search.js'
 import { dropOldest } from '../../base/drop-oldest.js'
 import { LazyMap } from '../../base/memory/lazy-collections.js'
-import type { Answer, ListenerFields, TopicMessage, TopicPosition } from '../../requests/protocol/queries.js'
+import type { Answer, ListenerFields, PublisherFields, TopicMessage, TopicPosition } from '../../requests/protocol/queries.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 
 const MAX_TOPICS = 1_000
@@ -19,8 +19,8 @@ const MAX_LISTENERS = 1_000
 const GONE_MS = 10_000
 /** How long a new leader keeps all messages for the listeners of its predecessor, in ms. It does not know them until they poll. */
 const HANDOVER_MS = 5_000
-/** Number of listeners that are remembered after they have left. */
-const MAX_LEFT = 4_096
+/** Number of listeners that are remembered after they have left, and of publishers whose round is. */
+const MAX_REMEMBERED = 4_096
 const MAX_ID_LENGTH = 64
 
 export interface ListenOptions extends ListenerFields {
@@ -69,6 +69,8 @@ export class LiveTopics {
   readonly #topics = new LazyMap<string, Topic>()
   /** Ids of the listeners that have left last. Their cancelled polls may still arrive. */
   #left: Set<string> | undefined
+  /** The last round of the handles that have had a failed request, by peer, handle and topic. */
+  #rounds: Map<string, number> | undefined
   /** The term in which this member leads. */
   #epoch: number | undefined
   #handoverEndsAt = -Infinity
@@ -87,11 +89,22 @@ export class LiveTopics {
     const topics = [...this.#topics.values()]
     this.#topics.clear()
     this.#timer?.cancel()
-    this.#timer = this.#left = undefined
+    this.#timer = this.#left = this.#rounds = undefined
     this.#epoch = term
     this.#handoverEndsAt = term !== undefined && term > 1 ? this.clock.now() + HANDOVER_MS : -Infinity
     this.#position = this.#lostTo = this.#bytes = 0
     for (const topic of topics) for (const { wake } of topic.listeners.values()) wake?.()
+  }
+
+  /** Refuses a request that its handle has given up, if later messages of that handle are published already. */
+  checkOrder (name: string, peer: string, { sender = '', round = 0 }: PublisherFields): void {
+    this.#checkLeads()
+    if (round === 0 && this.#rounds === undefined) return
+    const key = `${peer} ${sender.slice(0, MAX_ID_LENGTH)} ${name}`
+    if (round < (this.#rounds?.get(key) ?? 0)) {
+      throw new ConflictError(`A message on ${name} in ${this.namespace} has arrived after later ones of its handle, and was dropped`)
+    }
+    if (round > 0) dropOldest((this.#rounds ??= new Map()).set(key, round), MAX_REMEMBERED)
   }
 
   /** Returns the number of listeners. Messages on a topic without any are dropped. */
@@ -207,7 +220,7 @@ export class LiveTopics {
 
   #leave (name: string, id: string): void {
     const left = this.#left ??= new Set()
-    dropOldest(left.add(id), MAX_LEFT)
+    dropOldest(left.add(id), MAX_REMEMBERED)
     const topic = this.#topics.get(name)
     if (topic === undefined) return
     topic.listeners.get(id)?.wake?.()

@@ -203,6 +203,7 @@ export class MemberQueries {
       const further = end === -1 ? offered : offered.slice(0, end)
       const publisher = sender?.by ?? this.init.node.self.toString()
       const published = await this.#atLeader({ ...query, further }, 'a message', options, async () => {
+        this.init.kv.atLeader.live.checkOrder(topic, publisher, query)
         if (topic === LOST_WORKER_TOPIC) this.init.workers.lostElsewhere(data)
         const messages = [data, ...further].map(bytes => ({ data: new Uint8Array(bytes), publisher }))
         return { listeners: this.init.kv.atLeader.live.publish(topic, ...messages), further: further.length }

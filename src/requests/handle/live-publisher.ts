@@ -40,9 +40,12 @@ interface Line {
 export class Publisher {
   readonly #lines = new Map<string, Line>()
   readonly #waiting = { calls: 0, bytes: 0 }
+  #id: string | undefined
+  /** Number of failed requests. One of them may still arrive, and the leader refuses it if a later one has come first. */
+  #round = 0
 
   constructor (
-    private readonly context: Pick<HandleContext, 'clock' | 'requestMs'>, private readonly namespace: string,
+    private readonly context: Pick<HandleContext, 'clock' | 'newId' | 'requestMs'>, private readonly namespace: string,
     private readonly ask: (query: Query<'publish'>, options: AskOptions) => Promise<Answer<'publish'>>
   ) {}
 
@@ -95,7 +98,8 @@ export class Publisher {
       const [data, ...further] = batch.map(call => call.data)
       const timeoutMs = line.hasFailed ? this.#leftOf(batch[batch.length - 1], line) : undefined
       try {
-        const answer = await this.ask({ type: 'publish', topic, data, further }, { signal: isShared ? signal : undefined, timeoutMs })
+        const query = { type: 'publish', topic, data, further, sender: this.#id ??= this.context.newId(), round: this.#round } as const
+        const answer = await this.ask(query, { signal: isShared ? signal : undefined, timeoutMs })
         for (let i = 0; i <= answer.further; i++) this.#shift(line)?.resolve(answer.listeners)
         // A member of 0.8.0 takes one message of each request, and should not get all others again and again.
         line.most = Math.min(REQUEST.messages, answer.further < further.length ? answer.further + 2 : line.most * 2)
@@ -105,6 +109,7 @@ export class Publisher {
         // Members refuse only the first message for its size.
         for (let i = error instanceof TooLargeError ? 1 : batch.length; i > 0; i--) this.#shift(line)?.reject(error)
         line.hasFailed = true
+        this.#round++
         this.#refuseOverdue(line, error)
       }
       for (const call of batch) call.state = 'waiting'

@@ -72,6 +72,9 @@ export interface NumberedWait { readonly id: number, readonly query: Query<WaitT
 /** The watches up to `lastId` that are still in their set have no changes before `revision`. */
 export interface QuietMark { readonly lastId: number, readonly revision: number }
 
+/** An id of the handle that publishes, and the number of its requests that have failed. Absent from a peer of 0.8.0. */
+export interface PublisherFields { readonly sender?: string | undefined, readonly round?: number | undefined }
+
 /** Names a set of waits. `sequence` counts the requests of one type for that set. */
 interface SetRequest { readonly set: string, readonly atLeader: boolean, readonly sequence: number }
 /** The answers are still encoded, because only the handle knows their queries. `isLost`: the caller must open a new set. */
@@ -151,7 +154,7 @@ export interface Queries {
   machine: { asks: RequiredFreshness & { readonly data: Uint8Array }, answer: { readonly result: Uint8Array, readonly index: number } }
   /** Publishes `data`, and then the first of the `further` messages. The answer says how many of these. */
   publish: {
-    asks: { readonly topic: string, readonly data: Uint8Array, readonly further?: readonly Uint8Array[] }
+    asks: PublisherFields & { readonly topic: string, readonly data: Uint8Array, readonly further?: readonly Uint8Array[] }
     answer: { readonly listeners: number, readonly further: number }
   }
   listen: {

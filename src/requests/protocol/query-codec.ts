@@ -197,7 +197,9 @@ const leases: QueryCodec<'leases'> = {
 }
 
 const publish: QueryCodec<'publish'> = {
-  encodeRequest: ({ topic, data, further = [] }) => ({ publish: { topic, data: data as Bytes, further: further as Bytes[] } }),
+  encodeRequest: ({ topic, data, further = [], sender, round }) => ({
+    publish: { topic, data: data as Bytes, further: further as Bytes[], sender, round }
+  }),
   decodeRequest: ({ publish }) => publish === undefined ? undefined : { type: 'publish', ...publish },
   encodeResponse: ({ listeners, further }) => ({ published: { subscribers: listeners, further } }),
   decodeResponse: (response, peer, query) => {

@@ -22,6 +22,16 @@ function leading (term = 1): { clock: ManualClock, live: LiveTopics } {
 }
 
 describe('live topics', () => {
+  it('refuse a request that arrives after a later round of its handle on that topic', () => {
+    const { live } = leading()
+    live.checkOrder('a', 'p', { sender: 's', round: 0 })
+    live.checkOrder('a', 'p', { sender: 's', round: 2 })
+    expect(() => { live.checkOrder('a', 'p', { sender: 's', round: 1 }) }).toThrow('after later ones')
+    for (const [topic, peer, sender, round] of [['a', 'p', 's', 2], ['b', 'p', 's', 0], ['a', 'q', 's', 0], ['a', 'p', 't', 0]] as const) {
+      expect(() => { live.checkOrder(topic, peer, { sender, round }) }).not.toThrow()
+    }
+  })
+
   it('send messages to listeners in order, each topic separately', async () => {
     const { live } = leading()
     const [a, b] = [await live.listen('a', { from: NOW, waitMs: 0 }), await live.listen('b', { from: NOW, waitMs: 0 })]

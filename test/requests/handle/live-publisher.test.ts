@@ -5,13 +5,13 @@ import { ManualClock, settle } from '../../node/support/manual-clock.js'
 import type { Answer } from '../../../src/requests/protocol/queries.js'
 import type { AskOptions } from '../../../src/requests/handle/handle-context.js'
 
-interface Request extends PromiseWithResolvers<Answer<'publish'>> { readonly numbers: number[], readonly options: AskOptions }
+interface Request extends PromiseWithResolvers<Answer<'publish'>> { readonly numbers: number[], readonly options: AskOptions, readonly round?: number }
 
 function setUp () {
   const clock = new ManualClock()
   const requests: Request[] = []
-  const publisher = new Publisher({ clock, requestMs: 10_000 }, '/raft/t', async ({ data, further = [] }, options) => {
-    const request = { ...Promise.withResolvers<Answer<'publish'>>(), numbers: [data, ...further].map(([first]) => first), options }
+  const publisher = new Publisher({ clock, requestMs: 10_000, newId: () => 'id' }, '/raft/t', async ({ data, further = [], round }, options) => {
+    const request = { ...Promise.withResolvers<Answer<'publish'>>(), numbers: [data, ...further].map(([first]) => first), options, round }
     requests.push(request)
     return await request.promise
   })
@@ -34,6 +34,12 @@ it('has one request under way, and sends the waiting messages together', async (
   for (let i = 0; i < 3; i++) await answer()
   expect(sent()).toEqual([[1], [2, 3], [4]])
   expect(await Promise.all(results)).toEqual([3, 3, 3, 3])
+})
+
+it('begins a new round after a request that may still arrive', async () => {
+  const { publish, answer, requests } = setUp()
+  for (const outcome of [undefined, new UnknownOutcomeError('lost'), undefined]) await Promise.all([publish(1), answer(outcome)])
+  expect(requests.map(({ round }) => round)).toEqual([0, 0, 1])
 })
 
 it('sends again what a member of 0.8.0 has left out, in small requests', async () => {

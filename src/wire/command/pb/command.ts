@@ -4124,6 +4124,8 @@ export interface Publish {
   topic: string
   data: Uint8Array
   further: Uint8Array[]
+  sender?: string
+  round?: number
 }
 
 export namespace Publish {
@@ -4142,6 +4144,14 @@ export namespace Publish {
       for (const value of obj.further) {
         w.bytes(26, value)
       }
+    }
+
+    if (obj.sender != null) {
+      w.string(34, obj.sender)
+    }
+
+    if (obj.round != null) {
+      w.varint(40, obj.round >>> 0)
     }
   }
 
@@ -4171,6 +4181,14 @@ export namespace Publish {
           obj.further.push(reader.bytes())
           break
         }
+        case 4: {
+          obj.sender = reader.string()
+          break
+        }
+        case 5: {
+          obj.round = (reader.varint ?? reader.wrongType()) >>> 0
+          break
+        }
       }
     }
 
@@ -4190,6 +4208,8 @@ export namespace Publish {
     if (obj.topic != null) bytes += 16 + 3 * obj.topic.length
     if (obj.data != null) bytes += 16 + obj.data.byteLength
     if (obj.further != null) for (const value of obj.further) bytes += 16 + 16 + value.byteLength
+    if (obj.sender != null) bytes += 16 + 3 * obj.sender.length
+    if (obj.round != null) bytes += 10
     return bytes
   }
 
