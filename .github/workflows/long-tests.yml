@@ -38,7 +38,7 @@ jobs:
           sudo git config --system safe.directory '*'
           sudo env "PATH=$PATH" "PROMETHEUS_BIN=$RUNNER_TEMP/prometheus/bin/prometheus" npm run test:release
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           path: .release/
