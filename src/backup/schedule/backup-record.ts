@@ -18,6 +18,17 @@ export interface StateVersion {
   readonly settings: string
 }
 
+/** Begins the message of a failed pruning. Members of 0.8.0 recognize the fault by it. */
+export const UNPRUNED = 'old backups were not deleted'
+
+/** Adds the fields that a report of 0.8.0 lacks. Such a member reports a failure at once, so the first report of it dates it. */
+export function completeReport (report: BackupReport): BackupReport {
+  if (report.isUnpruned !== undefined) return report
+  const message = report.failure ?? report.placeFault
+  const lastFailure = message === undefined ? undefined : { message, ageMs: 0, id: 0 }
+  return { ...report, isUnpruned: report.placeFault?.startsWith(UNPRUNED) === true, lastFailure }
+}
+
 /** Returns a short hash of values that JSON can encode. */
 export function hashOf (...values: unknown[]): string {
   return createHash('sha256').update(JSON.stringify(values)).digest('hex').slice(0, 32)

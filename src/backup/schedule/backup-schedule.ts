@@ -3,8 +3,8 @@ import { backoffMs } from '../../base/async/backoff.js'
 import { Repeater } from '../../base/async/repeater.js'
 import { messageOf } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
-import { contains, hashOf, isNewer } from './backup-record.js'
-import { TargetAlarms, UNPRUNED } from './target-alarms.js'
+import { completeReport, contains, hashOf, isNewer, UNPRUNED } from './backup-record.js'
+import { TargetAlarms } from './target-alarms.js'
 import type { BackupRecord, BackupReport, DatedRecord, StateVersion } from './backup-record.js'
 import type { BackupStats } from '../../api/api.js'
 import type { BackupOutcome, ScheduledBackups } from '../../api/backup-options.js'
@@ -97,6 +97,10 @@ export class BackupSchedule implements ScheduledBackups {
   /** This member's failures since the last good backup. `retryAt` is monotonic. */
   #failure: { readonly message: string, readonly count: number, readonly retryAt: number, readonly request: number } | undefined
   #lastFailure: BackupStats['lastFailure']
+  /** This member's last failure of any kind. `at` is monotonic. */
+  #ownFailure: { readonly message: string, readonly id: number, readonly at: number } | undefined
+  /** The last failure that each other member has reported, by its peer id. */
+  readonly #heardFailures = new Map<string, string>()
   #failingPeers: readonly string[] = []
   /** The last monotonic time at which no change was without a backup. Undefined if this member has not seen that yet. */
   #currentAt: number | undefined
@@ -136,7 +140,9 @@ export class BackupSchedule implements ScheduledBackups {
   }
 
   /** Takes the report of another member, and returns this one's. */
-  answer (peer: string, report: BackupReport): BackupReport {
+  answer (peer: string, received: BackupReport): BackupReport {
+    const report = completeReport(received)
+    this.#hearFailure(peer, report)
     const wasFailing = this.#failingPeers.includes(peer)
     const wasAlarmed = this.#alarms.isRaised
     this.#hear(peer, report)
@@ -357,7 +363,9 @@ export class BackupSchedule implements ScheduledBackups {
   }
 
   #warn (maker: BackupMaker, message: string): void {
-    this.#lastFailure = { at: this.init.clock.wall(), peer: this.#peer, message }
+    const { clock } = this.init
+    this.#lastFailure = { at: clock.wall(), peer: this.#peer, message }
+    this.#ownFailure = { message: message.slice(0, MAX_MESSAGE), id: Math.round(clock.wall()), at: clock.now() }
     maker.warn(message)
   }
 
@@ -386,10 +394,9 @@ export class BackupSchedule implements ScheduledBackups {
     this.#kick()
   }
 
-  #hear (peer: string, { record, ageMs, failure, request, rivalry, placeFault }: BackupReport): void {
+  #hear (peer: string, { record, ageMs, failure, request, ...findings }: BackupReport): void {
     const now = this.init.clock.wall()
-    this.#alarms.hear(peer, { rivalry, placeFault })
-    if (placeFault !== undefined) this.#lastFailure = { at: now, peer, message: placeFault.slice(0, MAX_MESSAGE) }
+    this.#alarms.hear(peer, findings)
     if (record !== undefined && isNewer(record, this.#record)) {
       const isSameFile = record.path === this.#record?.path && record.maker === this.#record.maker
       this.#accept({ ...record, at: isSameFile ? (this.#record as DatedRecord).at : now - ageMs })
@@ -400,11 +407,25 @@ export class BackupSchedule implements ScheduledBackups {
     const others = this.#failingPeers.filter(other => other !== peer)
     // A failure from before the newest backup is over, although its member does not know that yet.
     const isFailing = failure !== undefined && (this.#record === undefined || !isNewer(this.#record, record))
-    if (isFailing && (others.length === this.#failingPeers.length || this.#lastFailure?.peer === peer)) {
-      this.#lastFailure = { at: now, peer, message: failure.slice(0, MAX_MESSAGE) }
-    }
     this.#failingPeers = isFailing ? [...others, peer] : others
     this.#noteRequest(request)
+  }
+
+  /** Dates each failure once, because the delay of a later report would move it. */
+  #hearFailure (peer: string, { lastFailure }: BackupReport): void {
+    if (lastFailure === undefined) {
+      this.#heardFailures.delete(peer)
+      return
+    }
+    const message = lastFailure.message.slice(0, MAX_MESSAGE)
+    const identity = `${lastFailure.id} ${message}`
+    if (this.#heardFailures.get(peer) === identity) return
+    this.#heardFailures.set(peer, identity)
+    const now = this.init.clock.wall()
+    const at = Math.max(0, now - lastFailure.ageMs)
+    const knownAt = this.#lastFailure?.at ?? 0
+    // A clock that was set back must not hide new failures.
+    if (at >= knownAt || knownAt > now) this.#lastFailure = { at, peer, message }
   }
 
   get #mayMake (): boolean { return this.init.maker?.isWanted() === true && this.init.members().includes(this.init.self) }
@@ -413,7 +434,9 @@ export class BackupSchedule implements ScheduledBackups {
   #report (isDue: boolean): BackupReport {
     const record: BackupRecord | undefined = this.#record
     const ageMs = Math.max(0, Math.round(this.init.clock.wall() - (this.#record?.at ?? Infinity)))
-    const troubles = { failure: this.#failure?.message, ...this.#alarms.own }
+    const own = this.#ownFailure
+    const lastFailure = own && { message: own.message, id: own.id, ageMs: Math.round(this.init.clock.now() - own.at) }
+    const troubles = { failure: this.#failure?.message, lastFailure, ...this.#alarms.own }
     return { record, ageMs, isDue, ...troubles, isAble: this.#isAble, isBusy: this.#isBusy, request: this.#request }
   }
 
@@ -425,7 +448,10 @@ export class BackupSchedule implements ScheduledBackups {
     const peers = new Set(members().map(peerOf).filter(peer => peer !== this.#peer))
     await raceSignal(Promise.all([...peers].map(async peer => {
       try {
-        reports.set(peer, await exchange(peer, own, signal))
+        const report = completeReport(await exchange(peer, own, signal))
+        // At once, because the wait for a silent member would add to its age.
+        this.#hearFailure(peer, report)
+        reports.set(peer, report)
       } catch (error) {
         log('%s has sent no report on backups: %s', peer, messageOf(error))
       }

@@ -6,10 +6,8 @@ const ALARMED_MS = 60_000
 /** Longest time between two looks otherwise, in ms. */
 const CALM_MS = 24 * 60 * 60_000
 const MAX_MESSAGE = 2_000
-/** Begins the message of a failed pruning. Members of all releases write it, and others recognize the fault by it. */
-export const UNPRUNED = 'old backups were not deleted'
 
-type Findings = Pick<BackupReport, 'rivalry' | 'placeFault'> // `placeFault` is the wire's name for a fault of the target
+type Findings = Pick<BackupReport, 'rivalry' | 'placeFault' | 'isUnpruned'> // `placeFault` is the wire's name for a fault of the target
 
 const isAlarming = ({ rivalry, placeFault }: Findings): boolean => (rivalry ?? placeFault) !== undefined
 
@@ -33,7 +31,8 @@ export class TargetAlarms {
 
   get own (): Findings {
     const loss = this.loss !== undefined && this.clock.now() < this.loss.until ? this.loss.message : undefined
-    return { rivalry: this.#rivalry, placeFault: this.unreachable ?? this.unpruned ?? loss }
+    const isUnpruned = this.unreachable === undefined && this.unpruned !== undefined
+    return { rivalry: this.#rivalry, placeFault: this.unreachable ?? this.unpruned ?? loss, isUnpruned }
   }
 
   get rivalry (): string | undefined { return [this.own, ...this.#heard.values()].find(({ rivalry }) => rivalry !== undefined)?.rivalry }
@@ -61,16 +60,16 @@ export class TargetAlarms {
     }
   }
 
-  hear (peer: string, { rivalry, placeFault }: Findings): void {
-    const findings = { rivalry: rivalry?.slice(0, MAX_MESSAGE), placeFault: placeFault?.slice(0, MAX_MESSAGE) }
+  hear (peer: string, { rivalry, placeFault, isUnpruned }: Findings): void {
+    const findings = { rivalry: rivalry?.slice(0, MAX_MESSAGE), placeFault: placeFault?.slice(0, MAX_MESSAGE), isUnpruned }
     if (isAlarming(findings)) this.#heard.set(peer, findings)
     else this.#heard.delete(peer)
   }
 
   /** Takes over the failed pruning of a member that no longer responds. This member's own attempt then decides on the alarm. */
   inheritPruning (responds: (peer: string) => boolean): void {
-    for (const [peer, { placeFault }] of this.#heard) {
-      if (!responds(peer) && placeFault?.startsWith(UNPRUNED) === true) this.unpruned ??= placeFault
+    for (const [peer, { placeFault, isUnpruned }] of this.#heard) {
+      if (!responds(peer) && isUnpruned === true) this.unpruned ??= placeFault
     }
   }
 

@@ -3,7 +3,7 @@ import { pause } from '../../../src/base/async/signals.js'
 import { silentLog } from '../../../src/base/log.js'
 import { BackupSchedule } from '../../../src/backup/schedule/backup-schedule.js'
 import { ManualClock } from '../../formation/clock.js'
-import type { DatedRecord } from '../../../src/backup/schedule/backup-record.js'
+import type { BackupReport, DatedRecord } from '../../../src/backup/schedule/backup-record.js'
 import type { BackupMaker } from '../../../src/backup/schedule/backup-schedule.js'
 
 const MINUTE = 60_000
@@ -30,6 +30,10 @@ class Group {
   prunes = 0
   canPrune = true
   canList = true
+  /** Whether the reports have only the fields of 0.8.0. */
+  isOld = false
+  /** When each warning came. */
+  readonly warnedAt: number[] = []
   /** The members whose place has a rival. */
   readonly rivalled = new Set<string>()
   readonly keyListeners = new Set<() => void>()
@@ -70,7 +74,8 @@ class Group {
         this.messages++
         const schedule = this.running.get(other)
         if (schedule === undefined) throw new Error('no response')
-        return schedule.answer(peer, report)
+        const sent = (all: BackupReport): BackupReport => this.isOld ? { ...all, isUnpruned: undefined, lastFailure: undefined } : all
+        return sent(schedule.answer(peer, sent(report)))
       },
       maker: hasOption ? this.#makerOf(peer) : undefined
     }))
@@ -108,7 +113,10 @@ class Group {
       checkStanding: async () => this.rivalled.has(peer) ? 'a drill has backups too' : undefined,
       load: async () => this.#disks.get(peer),
       save: async record => { this.#disks.set(peer, record) },
-      warn: message => { this.warnings.push(message) }
+      warn: message => {
+        this.warnings.push(message)
+        this.warnedAt.push(this.clock.wall())
+      }
     }
   }
 }
@@ -272,8 +280,32 @@ describe('the schedule of backups', () => {
     expect([group.made.length, group.states]).toEqual([2, ['current']])
   })
 
-  it('takes over a failed pruning only when its member stops', async () => {
+  it.each([false, true])('dates a failure once, while its alarm goes on (reports of 0.8.0: %s)', async isOld => {
     const group = await Group.start()
+    group.isOld = isOld
+    group.lostFiles.add('file 0')
+    await group.clock.advance(2 * EVERY)
+    expect(group.warnedAt).toHaveLength(1)
+    for (const member of group.running.values()) expect(member.stats().lastFailure?.at).toBe(group.warnedAt[0])
+  })
+
+  it('has the time of the last attempt that failed after a repair, also on a member that hears of it later', async () => {
+    const group = await Group.start(['a', 'b'])
+    group.canList = false
+    group.broken.add('a').add('b')
+    await group.writeFor(2 * EVERY)
+    group.canList = true
+    group.broken.clear()
+    await group.clock.advance(EVERY)
+    group.open('c', false)
+    await group.clock.advance(MINUTE)
+    expect(group.states).toEqual(['current'])
+    for (const member of group.running.values()) expect(member.stats().lastFailure?.at).toBe(group.warnedAt.at(-1))
+  })
+
+  it.each([false, true])('takes over a failed pruning only when its member stops (reports of 0.8.0: %s)', async isOld => {
+    const group = await Group.start()
+    group.isOld = isOld
     group.canPrune = false
     group.write()
     await group.clock.advance(2 * EVERY)

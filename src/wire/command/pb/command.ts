@@ -8707,6 +8707,8 @@ export interface BackupReport {
   request: number
   rivalry?: string
   placeFault?: string
+  isUnpruned?: boolean
+  lastFailure?: BackupFailure
 }
 
 export namespace BackupReport {
@@ -8745,6 +8747,14 @@ export namespace BackupReport {
 
     if (obj.placeFault != null) {
       w.string(74, obj.placeFault)
+    }
+
+    if (obj.isUnpruned != null) {
+      w.varint(80, obj.isUnpruned ? 1 : 0)
+    }
+
+    if (obj.lastFailure != null) {
+      w.message(90, BackupFailure, obj.lastFailure)
     }
   }
 
@@ -8795,6 +8805,14 @@ export namespace BackupReport {
           obj.placeFault = reader.string()
           break
         }
+        case 10: {
+          obj.isUnpruned = (reader.varint ?? reader.wrongType()) !== 0
+          break
+        }
+        case 11: {
+          obj.lastFailure = BackupFailure.read(reader, reader.enter())
+          break
+        }
       }
     }
 
@@ -8820,6 +8838,73 @@ export namespace BackupReport {
     if (obj.request != null) bytes += 10
     if (obj.rivalry != null) bytes += 16 + 3 * obj.rivalry.length
     if (obj.placeFault != null) bytes += 16 + 3 * obj.placeFault.length
+    if (obj.isUnpruned != null) bytes += 10
+    if (obj.lastFailure != null) bytes += BackupFailure.size(obj.lastFailure)
+    return bytes
+  }
+}
+
+export interface BackupFailure {
+  message: string
+  ageMs: number
+  id: number
+}
+
+export namespace BackupFailure {
+  export function write (obj: Partial<BackupFailure>, w: FrameWriter): void {
+    if ((obj.message != null && obj.message !== '')) {
+      w.string(10, obj.message)
+    }
+
+    if ((obj.ageMs != null && obj.ageMs !== 0)) {
+      w.varint(16, obj.ageMs)
+    }
+
+    if ((obj.id != null && obj.id !== 0)) {
+      w.varint(24, obj.id)
+    }
+  }
+
+  export function read (reader: FrameReader, end: number): BackupFailure {
+    const obj: any = {
+      message: '',
+      ageMs: 0,
+      id: 0
+    }
+
+    while (reader.pos < end) {
+      switch (reader.next(end)) {
+        case 1: {
+          obj.message = reader.string()
+          break
+        }
+        case 2: {
+          obj.ageMs = (reader.varint ?? reader.wrongType())
+          break
+        }
+        case 3: {
+          obj.id = (reader.varint ?? reader.wrongType())
+          break
+        }
+      }
+    }
+
+    return obj
+  }
+
+  export function encode (obj: Partial<BackupFailure>): Uint8Array {
+    return encodeFrame(BackupFailure, obj).slice()
+  }
+
+  export function decode (buf: Uint8Array): BackupFailure {
+    return BackupFailure.read(new FrameReader(buf), buf.length)
+  }
+
+  export function size (obj: Partial<BackupFailure>): number {
+    let bytes = 16
+    if (obj.message != null) bytes += 16 + 3 * obj.message.length
+    if (obj.ageMs != null) bytes += 10
+    if (obj.id != null) bytes += 10
     return bytes
   }
 }
