@@ -33,7 +33,7 @@ import type { Configuration } from '../raft/types.js'
  * 16. Keys that are absent once the stored time has reached their expiry. The record of jumps. Tickets that end only with their lease.
  *     Ids that are free once their item is deleted. Dead letters that hold their keys. Pushes that make a pending item more urgent.
  *     Rates that count every item that a handler has seen. Streamed backups. Whole segments in streamed snapshots.
- *     Touches of keys. The time left in the result of an increment.
+ *     Touches of keys. The time left in the result of an increment. Conditional changes of what a queue keeps.
  */
 export const COMMAND_SET = 16
 
@@ -45,7 +45,7 @@ export const NEEDED_SETS = {
   builtInKind: 15, waitingGroups: 15, keyFloors: 15, keptExpiries: 15, lastingIds: 15, expiringAppends: 15,
   boundedCounters: 15,
   exactExpiry: 16, notedJumps: 16, heldTickets: 16, freedIds: 16, heldKeys: 16, urgentPushes: 16, unseenRefunds: 16,
-  writtenGroups: 16, streamedBackups: 16, touches: 16, timeLeft: 16
+  writtenGroups: 16, streamedBackups: 16, touches: 16, timeLeft: 16, swappedKeeps: 16
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

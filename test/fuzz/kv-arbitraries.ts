@@ -60,6 +60,10 @@ const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   }),
   fc.record({ type: type('queue-promote'), queue, from: count, to: count }),
   fc.record({ type: type('queue-dead-rules'), queue, maxExpiries: count, count, age: count }, { requiredKeys: ['type', 'queue'] }),
+  fc.record({
+    type: type('queue-swap-keep'), queue, setting: fc.constantFrom('keep', 'keepDead'),
+    expected: fc.record({ count, age: count }, { requiredKeys: [] }), changes: fc.record({ count, age: count }, { requiredKeys: [] })
+  }),
   fc.record({ type: type('queue-erase'), queue, sequence: count }),
   fc.record({ type: type('queue-redrive'), queue, limit: count }),
   fc.record({ type: fc.constantFrom('queue-discard', 'queue-remove', 'queue-retry'), queue, items }),

@@ -93,6 +93,10 @@ const cases: Record<string, Case[]> = {
     ['write others', 200, ['/v1/kv/other', { body: 'v' }]]
   ],
   'POST /v1/kv/{key*}': [['write keys', 200, ['/v1/kv/bills/count?increment=1']], ['write others', 200, ['/v1/kv/count?increment=1']]],
+  'PATCH /v1/kv/{key*}': [['write keys', 200, async () => {
+    await cluster.set('bills/touched', 'v')
+    return ['/v1/kv/bills/touched?ttl=1h']
+  }]],
   'DELETE /v1/kv/{key*}': [['write keys', 200, ['/v1/kv/bills/2']], ['write others', 200, ['/v1/kv/other']]],
   'GET /v1/kv': [['read keys', 200, ['/v1/kv?prefix=bills/']], ['read others', 200, ['/v1/kv?prefix=other']]],
   'POST /v1/txn': [
@@ -159,8 +163,10 @@ const cases: Record<string, Case[]> = {
   }]],
   'DELETE /v1/queues/{name}/done/{sequence}': [['write queue', 204, async () => [`/v1/queues/mail/done/${await finished()}`]]],
   'POST /v1/queues/{name}/keep': [['write queue', 204, ['/v1/queues/mail/keep', { body: { count: 5, age: '1h' } }]]],
+  'PATCH /v1/queues/{name}/keep': [['write queue', 204, ['/v1/queues/mail/keep', { body: {} }]]],
   'DELETE /v1/queues/{name}/keep': [['write queue', 204, ['/v1/queues/mail/keep']]],
   'POST /v1/queues/{name}/keep-dead': [['write queue', 204, ['/v1/queues/mail/keep-dead', { body: { count: 500 } }]]],
+  'PATCH /v1/queues/{name}/keep-dead': [['write queue', 204, ['/v1/queues/mail/keep-dead', { body: {} }]]],
   'DELETE /v1/queues/{name}/keep-dead': [['write queue', 204, ['/v1/queues/mail/keep-dead']]],
   'POST /v1/queues/{name}/promote': [
     ['write queue', 204, async () => ['/v1/queues/mail/promote', { body: { item: (await cluster.queue('mail').push('v', { delay: '1h' })).sequence } }]],

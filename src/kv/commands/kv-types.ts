@@ -228,6 +228,11 @@ export type QueueCommand =
   | { readonly type: 'queue-keep', readonly queue: string } & Partial<StoredKeep>
   /** Changes the limit of expiries, and which dead letters are kept. Missing options stay as they are. */
   | { readonly type: 'queue-dead-rules', readonly queue: string } & Partial<DeadRules>
+  /** Changes options of the setting `keep` or `keepDead`, if it has the `expected` ones. The result counts 1 if so, and 0 otherwise. */
+  | {
+    readonly type: 'queue-swap-keep', readonly queue: string, readonly setting: 'keep' | 'keepDead',
+    readonly expected: Partial<StoredKeep>, readonly changes: Partial<StoredKeep>
+  }
   /** Ends the delays of the first items whose sequences are from `from` (inclusive) to `to` (exclusive). */
   | { readonly type: 'queue-promote', readonly queue: string, readonly from: number, readonly to: number }
   /** Replaces the progress of an item that `lease` holds. */

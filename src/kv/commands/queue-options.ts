@@ -26,6 +26,11 @@ export class OptionTable<Name extends string> {
     return this.#given(changes).every(({ value, min, max }) => value >= min && value <= max)
   }
 
+  /** Returns whether `values` has each option that `expected` gives. */
+  matches (values: OptionValues<Name>, expected: Partial<OptionValues<Name>>): boolean {
+    return this.names.every(name => (expected[name] ?? values[name]) === values[name])
+  }
+
   /** Writes a byte with a bit for each option that is given, and then their values. */
   write (out: Output, changes: Partial<OptionValues<Name>>): Output {
     const given = this.#given(changes)

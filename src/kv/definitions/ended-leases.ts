@@ -46,6 +46,7 @@ function endedBy (command: KvCommand): readonly LeaseName[] {
     case 'require': case 'quota-set': case 'quota-count': case 'queue-push': case 'queue-take': case 'queue-keep': case 'queue-progress':
     case 'queue-prune': case 'queue-erase': case 'queue-redrive': case 'queue-configure': case 'queue-discard': case 'queue-limit':
     case 'queue-delete': case 'queue-remove': case 'queue-retry': case 'shared-tick': case 'queue-dead-rules': case 'queue-promote':
+    case 'queue-swap-keep':
       return NONE
   }
 }

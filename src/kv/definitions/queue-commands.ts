@@ -1,3 +1,4 @@
+import { NEEDED_SETS } from '../../base/command-set.js'
 import { isBytes } from '../../base/realms.js'
 import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import {
@@ -128,6 +129,19 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     read: { 103: input => ({ type: 'queue-dead-rules', queue: readName(input), ...QUEUE_DEAD.read(input) }) },
     isValid: command => QUEUE_DEAD.allows(command),
     run: (queue, command) => queue.configureDead(command)
+  }),
+  'queue-swap-keep': ofQueue({
+    set: NEEDED_SETS.swappedKeeps, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false, load: ONE_ITEM,
+    write: (out, { queue, setting, expected, changes }) =>
+      QUEUE_KEEP.write(QUEUE_KEEP.write(out.byte(108).text(queue).flag(setting === 'keepDead'), expected), changes),
+    read: {
+      108: input => ({
+        type: 'queue-swap-keep', queue: readName(input), setting: input.flag() ? 'keepDead' : 'keep',
+        expected: QUEUE_KEEP.read(input), changes: QUEUE_KEEP.read(input)
+      })
+    },
+    isValid: ({ changes }) => QUEUE_KEEP.allows(changes),
+    run: (queue, command) => queue.swapKeep(command)
   }),
   'queue-promote': ofQueue({
     ...TIDIES, load: ONE_RANGE,

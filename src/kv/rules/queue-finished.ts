@@ -38,6 +38,7 @@ export class FinishedItems {
 
   constructor (private readonly rows: Rows) { this.#keep = rows.extras.isFollowed ? this.#readKeep() : QUEUE_KEEP.defaults }
 
+  get keep (): StoredKeep { return this.#keep }
   get areKept (): boolean { return keepsItems(this.#keep) }
 
   get #counters (): FinishedCounters {

@@ -3,7 +3,7 @@ import { equalBytes, utf8Bytes } from '../../base/bytes.js'
 import { u64 } from '../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY, UNSEEN } from '../commands/queue-codec.js'
-import { QUEUE_DEAD, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
+import { QUEUE_DEAD, QUEUE_KEEP, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
 import { MAX_TXN_KEPT } from './queue-finished.js'
@@ -23,6 +23,7 @@ import type { Steps } from '../../scheduling/steps.js'
 import type {
   CommandContext, CommandOf, ItemResult, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, UsedSequences, View
 } from '../commands/kv-types.js'
+import type { DeadRules } from '../commands/queue-options.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
 import type { StoredHolder } from './queue-holder.js'
@@ -363,10 +364,18 @@ export class Queue extends QueueState {
     return { ok: true, type: 'written', revision: this.context.revision }
   }
 
-  configureDead (changes: CommandOf<'queue-dead-rules'>): KvResult {
+  configureDead (changes: Partial<DeadRules>): KvResult {
     this.dead.configure(changes)
     this.save()
     return { ok: true, type: 'written', revision: this.context.revision }
+  }
+
+  swapKeep ({ setting, expected, changes }: CommandOf<'queue-swap-keep'>): KvResult {
+    const stored = setting === 'keep' ? this.finished.keep : this.dead.rules
+    const isExpected = QUEUE_KEEP.matches(stored, expected)
+    if (isExpected && setting === 'keep') this.finished.configure(changes)
+    else if (isExpected) this.configureDead(changes)
+    return { ok: true, type: 'counted', revision: this.context.revision, count: Number(isExpected) }
   }
 
   limit (changes: CommandOf<'queue-limit'>): KvResult {

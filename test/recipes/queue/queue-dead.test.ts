@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { InvalidArgumentError } from '../../../src/errors.js'
+import { ConflictError, InvalidArgumentError, MembershipError } from '../../../src/errors.js'
+import { Queue } from '../../../src/recipes/queue/queue.js'
 import { World } from '../support/world.js'
-import type { Queue, QueueItem } from '../../../src/recipes/queue/queue.js'
+import type { QueueItem } from '../../../src/recipes/queue/queue.js'
 import type { SimClient } from '../support/client.js'
 
 let world: World
@@ -163,6 +164,23 @@ describe('the setting keepDead', () => {
   it.each([{ keepDead: {} }, { keepDead: { count: 0 } }, { keepDead: true }, { maxExpiries: 0 }, { maxExpiries: '3' }])('refuses %j, and changes nothing', async wrong => {
     await expect(world.run(q.configure({ keep: { count: 1 }, ...wrong } as object))).rejects.toThrow(InvalidArgumentError)
     expect(await rows()).toBe(0)
+  })
+})
+
+describe.each(['keep', 'keepDead'] as const)('a conditional change of %s', setting => {
+  it.each([false, true])('changes only its options, and only from their values (with a member of 0.8.0: %s)', async isOld => {
+    const client = world.client()
+    client.fate = what => {
+      if (isOld && what === 'queue-swap-keep') throw new MembershipError('A member is too old')
+      return 'done'
+    }
+    const queue = client.queue('q')
+    await world.run(q.configure({ maxExpiries: 2, [setting]: { count: 1_000 } }))
+    await world.run(Queue.swapKeep(queue, setting, { age: { from: null, to: '1h' } }))
+    const stale = Queue.swapKeep(queue, setting, { count: { from: 3, to: 4 }, age: { from: 3_600_000, to: null } })
+    await expect(world.run(stale)).rejects.toThrow(ConflictError)
+    expect(await world.run(q.settings())).toMatchObject({ maxExpiries: 2, [setting]: { count: 1_000, age: 3_600_000 } })
+    expect(client.sent.has(setting === 'keep' ? 'queue-keep' : 'queue-dead-rules')).toBe(isOld)
   })
 })
 

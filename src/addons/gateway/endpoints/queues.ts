@@ -12,6 +12,7 @@ import {
 import { CONSUMER_LIMITS } from '../../../kv/commands/queue-options.js'
 import { DROP_REASONS } from '../../../kv/commands/result-codec.js'
 import { MAX_TAKE_BYTES, queueKeys } from '../../../kv/rules/queue-rows.js'
+import { Queue } from '../../../recipes/queue/queue.js'
 import { TakenItem } from '../../../recipes/queue/queue-item.js'
 import { describeItem } from '../../../recipes/queue/queue-operations.js'
 import { PAGE_BYTES } from '../../../recipes/queue/queue-pages.js'
@@ -19,7 +20,7 @@ import { purgeStates } from '../../../recipes/queue/queue-purging.js'
 import { groupOfMark } from '../../../recipes/shared/granting-group.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
-import type { ListFinishedOptions, Queue, QueueEntry, QueueFailure, QueueItemStatus } from '../../../recipes/queue/queue.js'
+import type { ListFinishedOptions, QueueEntry, QueueFailure, QueueItemStatus } from '../../../recipes/queue/queue.js'
 
 const tag = 'Queues'
 
@@ -123,7 +124,11 @@ const settled = {
   409: { description: 'No item is held any more: another consumer may have them' }
 }
 
-/** Returns the endpoints that set and remove the setting `keep` or `keepDead`. */
+// Not converted, because the queue must see whether it has a unit.
+const keepAge = z.union([z.int(), z.string()]).describe('In ms, or such as 7d')
+const keepFrom = z.int().min(1).nullable().describe('The value that you have read')
+
+/** Returns the endpoints that set, change and remove the setting `keep` or `keepDead`. */
 function keepEndpoints (setting: 'keep' | 'keepDead', route: string, summaries: { set: string, remove: string }): Endpoint[] {
   const shared = { path: `/v1/queues/{name}/${route}`, tag, answers: { 204: { description: 'Done' } } } as const
   return [
@@ -131,15 +136,26 @@ function keepEndpoints (setting: 'keep' | 'keepDead', route: string, summaries: 
       ...shared,
       method: 'POST',
       summary: summaries.set,
-      body: z.strictObject({
-        count: z.int().min(1).optional(),
-        // Not converted, because the queue must see whether it has a unit.
-        age: z.union([z.int(), z.string()]).optional().describe('In ms, or such as 7d')
-      }),
+      body: z.strictObject({ count: z.int().min(1).optional(), age: keepAge.optional() }),
       needsBody: true,
       handle: async call => {
         const { body: { count, age }, signal } = call
         await queueToChange(call).configure({ [setting]: { count, age } }, { signal })
+        return noContent()
+      }
+    }),
+    namespaceEndpoint({
+      ...shared,
+      method: 'PATCH',
+      summary: 'Change only the given limits, unless one of them has changed meanwhile. null is no limit, and two of them act like DELETE',
+      body: z.strictObject({
+        count: z.strictObject({ from: keepFrom, to: z.int().min(1).nullable() }).optional(),
+        age: z.strictObject({ from: keepFrom, to: keepAge.nullable() }).optional()
+      }),
+      needsBody: true,
+      answers: { ...shared.answers, 409: { description: 'A limit is not "from" any more. Nothing was changed' } },
+      handle: async call => {
+        await Queue.swapKeep(queueToChange(call), setting, call.body, { signal: call.signal })
         return noContent()
       }
     }),
