@@ -67,7 +67,7 @@ export const rowSchema = z.object({
   modRevision: z.int().describe('Revision of the last write. It is also the ETag'),
   version: z.int().describe('Rises with each write, and never repeats for this key'),
   lease: z.int().describe('Id of the lease that the key is deleted with; 0 for none'),
-  ttl: z.int().optional().describe('Only in a list with "ttls": the ms that the key has left, if it has a ttl')
+  ttl: z.int().optional().describe('Only with "ttls": the ms that the key has left, if it has a ttl')
 })
 
 export function toRowJson (row: Row, withValue = true): z.output<typeof rowSchema> {

@@ -101,13 +101,13 @@ export const kvEndpoints: readonly Endpoint[] = [
     path: '/v1/kv/{key*}',
     tag,
     summary: 'Read a key. With "Accept: application/json", the response also has its revisions',
-    query: z.strictObject(readQuery),
+    query: z.strictObject({ ttls: queryFlag.default(false).describe('In JSON, also return the time that the key has left'), ...readQuery }),
     headers: readConditions,
     answers: { 200: { description: 'The value', body: [rowSchema, 'bytes'] }, ...readAnswers },
     handle: async call => {
       const key = keyOf(call)
-      const { query: { consistency, maxAge }, signal } = call
-      const { row } = await call.client.read(key, { consistency, maxAge, signal })
+      const { query: { consistency, maxAge, ttls }, signal } = call
+      const { row } = await call.client.read(key, { consistency, maxAge, ttls, signal })
       if (row === undefined) throw noKey(call, key)
       return respondToRead(call.request, row.modRevision, () => respondWithValue(row, call.request))
     }
