@@ -317,13 +317,20 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await dialog.getByRole('button', { name: 'Take vote anyway' }).click()
     await page.getByText('If one more voter fails, writes stop').waitFor()
     expect(voters()).toBe(2)
+    const lastButOne = cluster.members().find(({ voter }) => voter)?.peer.toString()
+    await page.locator(`tr[data-key="${lastButOne}"]`).getByRole('button', { name: 'Take vote' }).click()
+    await dialog.getByText('Afterwards no voter may fail').waitFor()
+    await dialog.getByRole('button', { name: 'Cancel' }).click()
     // A learner costs no fault tolerance.
     await row.getByRole('cell', { name: 'learner' }).waitFor()
     await row.getByRole('button', { name: 'Remove' }).click()
     expect(await dialog.getByText('no voter may fail').count()).toBe(0)
     await dialog.getByRole('button', { name: 'Cancel' }).click()
     await row.getByRole('button', { name: 'Give vote' }).click()
+    const sent = page.waitForRequest(request => request.method() === 'PUT')
     await dialog.getByRole('button', { name: 'Give vote' }).click()
+    // A node that was removed meanwhile must not return.
+    expect((await sent).headers()['if-match']).toBe('*')
     await expect.poll(voters, wait).toBe(3)
   })
 
@@ -341,10 +348,25 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     expect(complaints).toEqual([])
   })
 
+  it('says before any question why a vote cannot be taken while a voter is down', async () => {
+    const down = page.locator('tr', { hasText: 'no answer' })
+    const name = await down.getByRole('cell').first().innerText()
+    await page.locator(`tr[data-key="${node.peerId.toString()}"]`).getByRole('button', { name: 'Take vote' }).click()
+    await page.getByText(`now: ${name} does not answer, so the other voters would have no majority`).waitFor()
+    expect(await page.getByRole('dialog').isVisible()).toBe(false)
+    await down.getByRole('button', { name: 'Take vote' }).click()
+    await page.getByRole('dialog').getByText('no voter may fail').waitFor()
+    await page.getByRole('button', { name: 'Cancel' }).click()
+  })
+
   it('shows that the majority is lost when the second node is killed', async () => {
     await others.find(({ running }) => running)?.kill('SIGKILL')
     await page.getByText('The majority of the voters is lost').waitFor()
-    await page.locator('.figure', { hasText: 'Voters that may fail' }).getByText('no majority').waitFor()
+    const value = page.locator('.figure', { hasText: 'Voters that may fail' }).getByText('no majority')
+    for (const width of [320, 861, 1_280]) {
+      await page.setViewportSize({ width, height: 800 })
+      expect(await value.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth), `at ${width} px`).toBe(0)
+    }
   })
 
   it.each([['Keys', 'keys'], ['Queues', 'queues'], ['Locks', 'locks'], ['Cron', 'cron jobs']])('says on %s that it cannot read them', async (name, things) => {

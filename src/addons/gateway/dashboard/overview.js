@@ -83,7 +83,7 @@ function drawFigures (group, samples, peers) {
       el('p', { class: 'note' }, `term ${count(group.term)}`)),
     el('div', { class: `figure ${spare === undefined || spare < 1 ? 'warn' : ''}` },
       el('h3', null, 'Voters that may fail'),
-      el('p', { class: 'value' }, spareText(group)),
+      el('p', { class: `value ${spare < 0 ? 'words' : ''}` }, spareText(group)),
       el('p', { class: 'note' }, silent > 0 ? `${plural(silent, 'member')} not answering` : answering)))
 }
 
