@@ -127,12 +127,48 @@ describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
     await page.getByText(`r${revision}`, { exact: true }).waitFor()
     expect([await save(), await box.inputValue(), await cluster.getText('draft')]).toEqual([412, 'mine', 'theirs'])
     await open('draft')
+    await button('Discard').click()
     await shows('theirs')
     expect([await save(), await cluster.getText('draft')]).toEqual([200, 'theirs'])
+  })
 
-    await box.fill('discarded')
-    await open('draft')
+  it('asks before a click on the open key drops a draft', async () => {
+    const click = async (): Promise<void> => { await page.locator('[data-key="draft"] button').click() }
+    await box.fill('kept')
+    await click()
+    await button('Cancel').click()
+    expect(await box.inputValue()).toBe('kept')
+    await click()
+    await button('Discard').click()
     await shows('theirs')
+  })
+
+  it('shows the time that a key has left, and follows a touch', async () => {
+    await Promise.all([cluster.set('brief', 'a', { ttl: '50m' }), cluster.set('lasting', 'a')])
+    await changes(false)
+    await open('brief')
+    await page.getByText(/expires in [45]\d min/).waitFor()
+    await cluster.touch('brief', '3d')
+    await page.getByText('expires in 3 d').waitFor()
+    await open('lasting')
+    expect(await page.getByText('expires in').count()).toBe(0)
+    await changes(true)
+  })
+
+  it('tells keys apart that differ only in what is invisible', async () => {
+    const shown = new Map([
+      ['z', 'z'], ['z ', '"z␣"'], ['z  ', '"z␣␣"'], ['z z', 'z z'], ['z\n', '"z\\n"'], ['z\u00a0', '"z\\u{a0}"'], ['z\u200b', '"z\\u{200b}"'],
+      ['z␣', 'z␣'], ['z␣ ', '"z\\u{2423}␣"'], ['"z␣"', '"\\"z\\u{2423}\\""'], ['z\u00e9', 'z\u00e9'], ['ze\u0301', '"ze\\u{301}"']
+    ])
+    await Promise.all([...shown.keys()].map(async key => await cluster.set(key, 'v')))
+    await expect.poll(async () => await page.locator('.keys .key').allTextContents(), wait).toEqual(expect.arrayContaining([...shown.values()]))
+    await page.getByText('"z␣␣"').click()
+    await page.getByRole('heading', { name: '"z␣␣"' }).waitFor()
+    await button('Delete').click()
+    await page.getByRole('dialog', { name: 'Delete "z␣␣"?' }).getByRole('button', { name: 'Delete' }).click()
+    await page.getByText('Deleted "z␣␣"').waitFor()
+    expect([await cluster.getText('z '), await cluster.getText('z  ')]).toEqual(['v', undefined])
+    await rest()
   })
 
   it.each([
@@ -240,11 +276,65 @@ describe.skipIf(!hasBrowser)('changes in the dashboard', () => {
     await saveLimits('at most 500, for 2h')
   })
 
+  it('sends only the limit that was changed, and not over a change that the field has not shown', async () => {
+    const queue = cluster.queue('orders')
+    const form = page.locator('[data-key="keep-dead"]')
+    /** Another tab changes the setting while this one asks its question. */
+    const saveBeside = async (keepDead: { count: number, age: '2h' | '3h' }): Promise<unknown> => {
+      await form.getByRole('button', { name: 'Save' }).click()
+      await page.getByRole('dialog').waitFor()
+      await queue.configure({ keepDead })
+      await button('Change').click()
+      await rest()
+      return (await queue.settings()).keepDead
+    }
+    await form.getByLabel('For').fill('3h')
+    const stored = { count: 1_000, age: 3 * 3_600_000 }
+    expect(await saveBeside({ count: 1_000, age: '2h' })).toEqual(stored)
+
+    await form.getByLabel('At most').fill('7')
+    await queue.configure({ keepDead: { count: 2_000, age: '3h' } })
+    await form.getByText('at most 2,000').waitFor()
+    expect(await saveBeside({ count: 2_000, age: '3h' })).toEqual({ ...stored, count: 2_000 })
+    await page.getByText('has changed meanwhile, so nothing was saved').waitFor()
+    expect(await form.getByLabel('At most').inputValue()).toBe('2000')
+
+    await form.getByLabel('For').fill('')
+    expect(await saveBeside({ count: 3_000, age: '3h' })).toEqual({ ...stored, count: 3_000 })
+    await form.getByLabel('For').fill('')
+    expect(await saveBeside({ count: 3_000, age: '3h' })).toEqual({ count: 3_000 })
+  })
+
+  it.each([['keep', 'keep'], ['keepDead', 'keep-dead']] as const)('lets only one of many equal changes of %s pass', async (setting, path) => {
+    const queue = cluster.queue('orders')
+    await queue.configure({ [setting]: { count: 50, age: '1h' } })
+    const patch = async (body: object): Promise<number> => (await fetch(new URL(`/v1/queues/orders/${path}?ns=/raft/edited`, server.url), {
+      method: 'PATCH', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body)
+    })).status
+    const statuses = await Promise.all([60, 61, 62, 63].map(async to => await patch({ count: { from: 50, to } })))
+    expect(statuses.toSorted()).toEqual([204, 409, 409, 409])
+    for (const to of [0, '0s', 30, 'soon']) expect(await patch({ age: { from: 3_600_000, to } })).toBe(400)
+    expect((await queue.settings())[setting]).toEqual({ count: 60 + statuses.indexOf(204), age: 3_600_000 })
+  })
+
   it('takes no double click for the answer to a question', async () => {
     await rest()
     await button('Delete queue').click()
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).dispatchEvent('click', { detail: 2 })
     await button('Cancel').click()
     expect(sent).toEqual([])
+  })
+
+  it('shows the spaces in the names of queues, locks and jobs, also in questions', async () => {
+    const name = 'odd '
+    await Promise.all([
+      cluster.queue(name).push('v'), cluster.lock(name, { ttl: '1h' }), cluster.cron.add({ name, schedule: '@yearly', delivery: 'at-most-once' })
+    ])
+    for (const [link, label] of [['Queues', 'Delete queue'], ['Locks', 'End lease'], ['Cron', 'Remove']]) {
+      await page.getByRole('link', { name: link, exact: true }).click()
+      await rest()
+      await page.locator('.card', { has: page.getByRole('heading', { name: '"odd␣"' }) }).getByRole('button', { name: label }).click()
+      await page.getByRole('dialog', { name: '"odd␣"?' }).getByRole('button', { name: 'Cancel' }).click()
+    }
   })
 })

@@ -2,6 +2,7 @@
 import { addressOf } from './address.js'
 import { inPath, NotAuthorized, readEach } from './api.js'
 import { drawTable, el } from './dom.js'
+import { visible } from './format.js'
 
 const REFRESH_MS = 10_000
 const MAX_ROWS = 100
@@ -9,7 +10,7 @@ const textOf = text => text ?? '(not text)'
 
 async function readProject (get, name) {
   const { entries } = await get(`config/${inPath(name)}`)
-  return { headings: ['Key', 'Version', 'Value'], rows: entries.map(({ key, version, value }) => [key, version, textOf(value)]) }
+  return { headings: ['Key', 'Version', 'Value'], rows: entries.map(({ key, version, value }) => [visible(key), version, textOf(value)]) }
 }
 
 async function readLog (get, log) {
@@ -59,7 +60,7 @@ export function followContents (app) {
   let open
   const show = (name, read) => {
     open?.feed.stop()
-    open = { name, feed: app.follow(name, REFRESH_MS, async get => await read(get, name)) }
+    open = { name, feed: app.follow(visible(name), REFRESH_MS, async get => await read(get, name)) }
     app.draw()
     document.getElementById('opened').focus()
   }
@@ -70,8 +71,8 @@ export function followContents (app) {
   const button = (label, onclick) => el('button', { type: 'button', class: 'link', onclick }, label)
   const drawKind = ({ title, path, read, names, more }) => el('p', null, `${title}: `,
     names.map((name, i) => [i > 0 && ', ', read === undefined
-      ? el('a', { href: addressOf({ page: path, ns: app.ns }) }, name)
-      : button(name, () => { show(name, read) })]),
+      ? el('a', { href: addressOf({ page: path, ns: app.ns }) }, visible(name))
+      : button(visible(name), () => { show(name, read) })]),
     more === true && [' and ', button('more', () => { showMore(path) })])
   return {
     hasData: () => feed.value?.length > 0,
@@ -79,7 +80,7 @@ export function followContents (app) {
       const parts = feed.draw(kinds => kinds.map(drawKind)).filter(Boolean)
       return parts.length > 0 && el('section', { class: 'card contents' },
         el('h2', null, 'In this namespace'), parts,
-        open && el('div', { 'data-key': 'opened' }, el('h2', { id: 'opened', tabindex: -1 }, open.name), open.feed.draw(drawRows, 'It is empty')))
+        open && el('div', { 'data-key': 'opened' }, el('h2', { id: 'opened', tabindex: -1 }, visible(open.name)), open.feed.draw(drawRows, 'It is empty')))
     }
   }
 }

@@ -1,7 +1,7 @@
 import { drawPager, readAddress } from './address.js'
 import { inPath, readEach } from './api.js'
 import { change, confirmed, el, say } from './dom.js'
-import { duration, exactDuration, fullTime, plural } from './format.js'
+import { duration, exactDuration, fullTime, plural, visible } from './format.js'
 import { sinceText } from './overview.js'
 
 const REFRESH_MS = 3_000
@@ -40,12 +40,13 @@ function drawJob (app, job) {
     await app.refresh()
   })
   const path = `cron/${inPath(job.name)}`
+  const name = visible(job.name)
   const isAhead = job.aheadBy !== undefined
   const isOverdue = job.overdueBy !== undefined
   const ended = job.runs.filter(({ endedAt }) => endedAt !== undefined)
   const [last] = ended
   return el('section', { class: 'card job', 'data-key': job.name },
-    el('h2', null, job.name, job.paused && el('span', { class: 'pill warn' }, 'paused'), isAhead && el('span', { class: 'pill warn' }, 'ahead'),
+    el('h2', null, name, job.paused && el('span', { class: 'pill warn' }, 'paused'), isAhead && el('span', { class: 'pill warn' }, 'ahead'),
       isOverdue && el('span', { class: 'pill bad' }, 'overdue')),
     isOverdue && el('p', { class: 'failure', 'data-key': 'overdue' }, `Due for ${duration(job.overdueBy)}, but no worker runs this job`),
     isAhead && el('p', { class: 'note' }, `A clock was ahead, so this job rests for ${duration(job.aheadBy)}. Correct the clock, and rewind the job`),
@@ -58,17 +59,17 @@ function drawJob (app, job) {
     ended.length > 0 && el('p', { class: 'note', 'data-key': 'ended' }, `${ended.filter(({ state }) => state === 'done').length} of the last ${plural(ended.length, 'run')} succeeded`),
     job.runs.length > 0 && drawRuns(job.runs),
     app.mayChange && el('menu', null,
-      !job.paused && el('button', { type: 'button', onclick: send('POST', `${path}/trigger`, `${job.name} runs as soon as a worker is free`) }, 'Run now'),
+      !job.paused && el('button', { type: 'button', onclick: send('POST', `${path}/trigger`, `${name} runs as soon as a worker is free`) }, 'Run now'),
       job.paused && el('button', {
-        type: 'button', onclick: send('POST', `${path}/trigger`, `${job.name} runs once, and stays paused`, { whilePaused: true })
+        type: 'button', onclick: send('POST', `${path}/trigger`, `${name} runs once, and stays paused`, { whilePaused: true })
       }, 'Run once'),
-      isAhead && el('button', { type: 'button', onclick: send('POST', `${path}/rewind`, `${job.name} is rewound`) }, 'Rewind'),
+      isAhead && el('button', { type: 'button', onclick: send('POST', `${path}/rewind`, `${name} is rewound`) }, 'Rewind'),
       job.paused
-        ? el('button', { type: 'button', onclick: send('POST', `${path}/resume`, `${job.name} continues`) }, 'Resume')
-        : el('button', { type: 'button', onclick: send('POST', `${path}/pause`, `${job.name} is paused`) }, 'Pause'),
+        ? el('button', { type: 'button', onclick: send('POST', `${path}/resume`, `${name} continues`) }, 'Resume')
+        : el('button', { type: 'button', onclick: send('POST', `${path}/pause`, `${name} is paused`) }, 'Pause'),
       el('button', {
         type: 'button', class: 'danger',
-        onclick: send('DELETE', path, `${job.name} is removed`, { ask: [`Remove ${job.name}?`, 'The job and its history are deleted.', 'Remove'] })
+        onclick: send('DELETE', path, `${name} is removed`, { ask: [`Remove ${name}?`, 'The job and its history are deleted.', 'Remove'] })
       }, 'Remove')))
 }
 

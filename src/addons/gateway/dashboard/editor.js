@@ -1,7 +1,7 @@
 /** Shows and edits one key. A draft lives only in the fields of the form, so a save writes what they show. */
 import { inPath, request } from './api.js'
 import { change, confirmed, drawWarning, el, say } from './dom.js'
-import { count } from './format.js'
+import { count, duration, visible } from './format.js'
 import { formOf, fromBox, indented, toBox } from './value-text.js'
 
 /**
@@ -43,15 +43,15 @@ export async function editNewKey (app) {
   enter(app)
 }
 
-const read = async ({ ns }, key) => await request(`kv/${inPath(key)}`, { query: { ns } })
+const withExpiry = row => ({ ...row, expiresAt: row.ttl === undefined ? undefined : Date.now() + row.ttl })
+
+const read = async ({ ns }, key) => withExpiry(await request(`kv/${inPath(key)}`, { query: { ns, ttls: true } }))
 
 export async function editKey (app, key) {
-  if (key !== openKey()) {
-    if (!await mayDropDraft()) return
-    // Otherwise the buttons of the key before would seem to belong to this one.
-    open = { isLoading: true }
-    app.draw()
-  }
+  if (!await mayDropDraft()) return
+  // Otherwise the buttons of the key before would seem to belong to this one, and the response could replace a new draft.
+  open = { isLoading: true }
+  app.draw()
   const choice = ++choices
   const row = await read(app, key).finally(() => { if (choice === choices && open?.isLoading) open = undefined })
   if (choice !== choices) return
@@ -64,12 +64,12 @@ export async function followKey (app, get, listed) {
   const row = open
   if (row?.key === undefined) return
   const find = rows => rows.find(({ key }) => key === row.key)
-  const lookUp = async values => find((await get('kv', { prefix: row.key, limit: 1, values })).rows)
+  const lookUp = async values => find((await get('kv', { prefix: row.key, limit: 1, values, ttls: values })).rows)
   const now = find(listed) ?? await lookUp(false)
   row.latest = now?.modRevision ?? 0
   if (app.mayChange || row.latest <= row.modRevision) return
   const newer = await lookUp(true)
-  if (open === row && !app.mayChange && newer !== undefined) show(newer, row.box)
+  if (open === row && !app.mayChange && newer !== undefined) show(withExpiry(newer), row.box)
 }
 
 async function put (app, { modRevision }, key, body) {
@@ -82,7 +82,7 @@ async function save (app, row, fields) {
   const choice = choices
   const key = row.key ?? fields.key.value
   const { revision } = await put(app, row, key, new TextEncoder().encode(fromBox(fields.value.value, row.form)))
-  say(`Saved ${key}`)
+  say(`Saved ${visible(key)}`)
   const saved = await read(app, key)
   if (choice !== choices) return
   // The fields stay, with what the user has typed since, unless somebody else has written the key again.
@@ -92,10 +92,10 @@ async function save (app, row, fields) {
 }
 
 async function remove (app, { key, modRevision, box }) {
-  if (!await confirmed(`Delete ${key}?`, 'Its value is lost.', 'Delete')) return
+  if (!await confirmed(`Delete ${visible(key)}?`, 'Its value is lost.', 'Delete')) return
   await app.send(`kv/${inPath(key)}`, { method: 'DELETE', headers: { 'If-Match': `"${modRevision}"` } })
   if (open?.box === box) open = undefined
-  say(`Deleted ${key}`)
+  say(`Deleted ${visible(key)}`)
   await app.refresh()
 }
 
@@ -110,6 +110,13 @@ function doubtOf ({ latest, modRevision }, isFollowed) {
   if (latest === 0) return 'This key has been deleted'
   if (latest > modRevision) return 'This key has been written since. Choose it again to load its value'
   return isFollowed ? undefined : 'This value may be old'
+}
+
+/** Says what ends a key. A later write may have changed its ttl. */
+function endText ({ lease, expiresAt, latest, modRevision }) {
+  if (lease > 0) return `, ends with lease ${lease}`
+  if (expiresAt === undefined || latest === 0 || latest > modRevision) return ''
+  return `, expires in ${duration(Math.max(0, expiresAt - Date.now()))}`
 }
 
 /** `isFollowed`: whether `followKey` has just succeeded. */
@@ -128,8 +135,8 @@ export function drawEditor (app, isFollowed) {
       el('div', null, isNew
         ? el('label', null, 'Key', el('input', { name: 'key', type: 'text', required: true, autocomplete: 'off' }))
         : [
-            el('h2', null, row.key),
-            el('p', { class: 'note' }, `revision ${count(row.modRevision)}, version ${count(row.version)}${row.lease > 0 ? `, lease ${row.lease}` : ''}`)
+            el('h2', null, visible(row.key)),
+            el('p', { class: 'note' }, `revision ${count(row.modRevision)}, version ${count(row.version)}${endText(row)}`)
           ]),
       doubt !== undefined && drawWarning('doubt', 'warn', undefined, doubt),
       drawValue(row, isEditable),

@@ -2,9 +2,26 @@
 
 const COLOURS = 8
 
+/** Characters that show as nothing, or like a plain space. U+2800 is the blank of Braille. */
+const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/u
+const ESCAPES = { ' ': '␣', '␣': '\\u{2423}', '"': '\\"', '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
+
+/**
+ * Returns a key or a name for people. If it could look like another one, it gets quotes, `␣` for each space, and escapes for what is
+ * invisible. A name that begins with a quote gets them too, so two names never have the same text.
+ */
+export function visible (name) {
+  // An accent can be part of its letter, or follow it. Both look the same.
+  const isComposed = name === name.normalize()
+  if (isComposed && !INVISIBLE.test(name) && !/^$|^[ "]| $| {2}/.test(name)) return name
+  const isHidden = character => INVISIBLE.test(character) || (!isComposed && character > '~')
+  const show = character => ESCAPES[character] ?? (isHidden(character) ? `\\u{${character.codePointAt(0).toString(16)}}` : character)
+  return `"${Array.from(name, show).join('')}"`
+}
+
 /** Returns a function that labels these nodes. Nodes on one host have the same name by default, so those get the end of their id. */
 export function labelsOf (nodes) {
-  const names = new Map(nodes.filter(({ name }) => name !== undefined).map(({ peer, name }) => [peer, name]))
+  const names = new Map(nodes.filter(({ name }) => name !== undefined).map(({ peer, name }) => [peer, visible(name)]))
   const isShared = name => [...names.values()].filter(other => other === name).length > 1
   const labels = new Map([...names].map(([peer, name]) => [peer, isShared(name) ? `${name} ${endOf(peer)}` : name]))
   return peer => labels.get(peer) ?? endOf(peer)

@@ -2,6 +2,7 @@ import { amendAddress, readAddress } from './address.js'
 import { followContents } from './contents.js'
 import { act, el } from './dom.js'
 import { drawEditor, editKey, editNewKey, followKey, openKey } from './editor.js'
+import { visible } from './format.js'
 
 const REFRESH_MS = 1_000
 const PAGE = 100
@@ -32,7 +33,7 @@ function drawKey (app, row) {
   return el('li', { 'data-key': name }, el('button', {
     type: 'button', class: `${Date.now() - row.changedAt < CHANGED_MS ? 'fresh' : ''} ${isOpen ? 'selected' : ''}`,
     disabled: row.key === undefined, 'aria-current': isOpen ? 'true' : undefined, onclick: act(async () => { await editKey(app, name) })
-  }, el('span', { class: 'key' }, name), el('span', { class: 'note' }, `r${row.modRevision}`)))
+  }, el('span', { class: 'key' }, visible(name)), el('span', { class: 'note' }, `r${row.modRevision}`)))
 }
 
 export function keys (app) {

@@ -1,7 +1,7 @@
 import { drawPager, readAddress } from './address.js'
 import { inPath, readEach } from './api.js'
 import { change, confirmed, drawTable, el, say } from './dom.js'
-import { duration, fullTime, plural, shortPeer } from './format.js'
+import { duration, fullTime, plural, shortPeer, visible } from './format.js'
 
 const REFRESH_MS = 2_000
 /** Each name costs the group a request, so the page begins with this many locks, and shows only their first waiters. */
@@ -36,10 +36,10 @@ function drawEndButton (app, { name, holder }) {
   return el('button', {
     type: 'button', class: 'small danger',
     onclick: change(async () => {
-      if (!await confirmed(`End the lease of the holder of ${name}?`, warning, 'End lease')) return
+      if (!await confirmed(`End the lease of the holder of ${visible(name)}?`, warning, 'End lease')) return
       // After a merge, the gateway refuses the lease id, which may be another holder's.
       await app.send(`leases/${holder.lease}`, { method: 'DELETE', headers: { 'Raft-Cluster-Id': app.clusterId } })
-      say(`${nameOf(holder)} no longer holds ${name}`)
+      say(`${nameOf(holder)} no longer holds ${visible(name)}`)
       await app.refresh()
     })
   }, 'End lease')
@@ -48,7 +48,7 @@ function drawEndButton (app, { name, holder }) {
 function drawLock (app, lock) {
   const { name, holder, heldSince, waiting, waiters } = lock
   return el('section', { class: 'card lock', 'data-key': name },
-    el('h2', null, name),
+    el('h2', null, visible(name)),
     heldSince !== undefined && el('p', { class: 'note' }, `Held since ${fullTime(heldSince)} (${duration(Math.max(0, app.mesh.at - Date.parse(heldSince)))})`),
     drawTable(['Turn', 'Who', 'Token', 'Lease left'], [holder, ...waiters].map(drawContender)),
     waiting > waiters.length && el('p', { class: 'note' }, `and ${plural(waiting - waiters.length, 'more waiter')}`),

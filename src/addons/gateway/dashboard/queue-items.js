@@ -2,7 +2,7 @@
 import { addressOf, readAddress } from './address.js'
 import { inPath, NotFound } from './api.js'
 import { act, el } from './dom.js'
-import { count, duration, fullTime, plural, shortPeer } from './format.js'
+import { count, duration, fullTime, plural, shortPeer, visible } from './format.js'
 import { sinceText } from './overview.js'
 
 const PAGE_ITEMS = 20
@@ -78,15 +78,15 @@ function drawPage (view, open, page) {
     app.mayChange && items.length > 0 && open.state !== 'taken' && el('menu', null,
       open.state === 'dead' && changeButton({
         label: 'Retry all', kind: 'primary', path: '/redrive', body: {}, done: ({ redriven }) => `Returned ${plural(redriven, 'item')}`,
-        ask: [`Return all dead letters to ${name}?`, 'They keep their places in the queue, and their attempts count anew.', 'Return']
+        ask: [`Return all dead letters to ${visible(name)}?`, 'They keep their places in the queue, and their attempts count anew.', 'Return']
       }),
       open.state === 'delayed' && changeButton({
         label: 'Promote all', path: '/promote-all', body: {}, done: ({ promoted }) => `Promoted ${plural(promoted, 'item')}`,
-        ask: [`End all delays in ${name}?`, 'Items that wait for a date or a retry become ready too. Items with a key keep their order.', 'Promote']
+        ask: [`End all delays in ${visible(name)}?`, 'Items that wait for a date or a retry become ready too. Items with a key keep their order.', 'Promote']
       }),
       changeButton({
         label: 'Delete all', kind: 'danger', path: '/purge', body: { states: [open.state] },
-        ask: [`Delete all ${one}s of ${name}?`, `These are ${count(page[open.state])} now, and all that arrive until you answer. Their values are lost.`, 'Delete'],
+        ask: [`Delete all ${one}s of ${visible(name)}?`, `These are ${count(page[open.state])} now, and all that arrive until you answer. Their values are lost.`, 'Delete'],
         done: ({ deleted }) => `Deleted ${plural(deleted, one)}`
       })),
     drawItems(view, open, items),
@@ -107,9 +107,9 @@ function drawItem ({ app, changeButton }, { name, wanted }, item) {
     el('div', { class: 'facts' },
       el('a', { href: addressOf({ page: 'queues', ns: app.ns, queue: name, item: sequence }) }, el('strong', null, `#${sequence}`)),
       isFound && item.state !== 'done' && el('span', { class: 'pill' }, STATES[item.state].one ?? STATES[item.state].label),
-      id !== undefined && el('span', { class: 'note' }, id),
-      pendingId !== undefined && el('span', { class: 'note' }, `pending id ${pendingId}`),
-      key !== undefined && el('span', { class: 'note' }, `key ${key}`),
+      id !== undefined && el('span', { class: 'note' }, visible(id)),
+      pendingId !== undefined && el('span', { class: 'note' }, `pending id ${visible(pendingId)}`),
+      key !== undefined && el('span', { class: 'note' }, `key ${visible(key)}`),
       behind !== undefined && el('span', { class: 'pill warn' }, `behind #${behind}`),
       priority > 0 && el('span', { class: 'pill' }, `priority ${priority}`),
       attempts > 0 && el('span', { class: 'pill' }, plural(attempts, 'attempt')),
@@ -168,4 +168,4 @@ function drawFailure (app, { attempt, message, time, worker }) {
 }
 
 /** A worker without a name of its own is named by its peer id. */
-const workerText = worker => /^12D3Koo\w{45}$/.test(worker) ? shortPeer(worker) : worker
+const workerText = worker => /^12D3Koo\w{45}$/.test(worker) ? shortPeer(worker) : visible(worker)

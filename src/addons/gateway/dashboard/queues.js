@@ -1,7 +1,7 @@
 import { amendAddress, drawPager, readAddress } from './address.js'
 import { inPath } from './api.js'
 import { change, confirmed, drawWarning, el, say } from './dom.js'
-import { count, duration, exactDuration } from './format.js'
+import { count, duration, exactDuration, visible } from './format.js'
 import { drawList, linkedItem, readList, STATES } from './queue-items.js'
 
 const REFRESH_MS = 2_000
@@ -39,7 +39,7 @@ function drawQueue (app, queue, list, show) {
   return el('section', { class: 'card queue', 'data-key': name },
     el('div', { class: 'summary' },
       el('div', { class: 'title' },
-        el('h2', null, name, paused && el('span', { class: 'pill warn' }, 'paused'),
+        el('h2', null, visible(name), paused && el('span', { class: 'pill warn' }, 'paused'),
           queue.unattendedFor !== undefined && el('span', { class: 'pill bad' }, 'unattended'),
           queue.heldKeys !== undefined && el('span', { class: 'pill bad' }, 'keys held by dead letters'),
           !paused && oldestReadyFor > BACKLOG_MS && el('span', { class: 'pill bad' }, 'backlog')),
@@ -53,33 +53,63 @@ function drawQueue (app, queue, list, show) {
     open && drawList({ app, show, changeButton: button => changeButton(app, name, button) }, open))
 }
 
-/** Shows the setting `keep` or `keepDead`, and a form that replaces it. */
+/** The limit that each field showed when the user began to type in it. From then on, the field does not follow the queue. */
+const typedOver = new WeakMap()
+
+const textOf = (name, limit) => limit === null ? '' : name === 'age' ? exactDuration(limit) : String(limit)
+
+/** Returns the limits that the user has changed in the form, each with `from` and `to`. `keep` has the present ones. */
+function changesOf ({ elements }, keep) {
+  const changes = {}
+  for (const field of [elements.count, elements.age].filter(field => typedOver.has(field))) {
+    const [{ name }, from, text] = [field, typedOver.get(field), field.value.trim()]
+    if (text !== textOf(name, from)) changes[name] = { from, to: text === '' ? null : name === 'count' ? Number(text) : text }
+  }
+  // An empty field deletes all finished items if the other limit is gone too. So that one must be as the question names it.
+  if (Object.values(changes).some(({ to }) => to === null)) {
+    for (const name of ['count', 'age']) changes[name] ??= { from: keep?.[name] ?? null, to: keep?.[name] ?? null }
+  }
+  return changes
+}
+
+/** Shows the setting `keep` or `keepDead`, and a form that changes it. */
 function drawKeep (app, name, { path, items, lost, without, hint }, keep) {
-  const age = keep?.age === undefined ? undefined : exactDuration(keep.age)
-  const describe = limits => {
-    const parts = [limits.count && `at most ${count(limits.count)}`, limits.age && `for ${limits.age}`].filter(Boolean)
+  const describe = ({ count: most, age } = {}) => {
+    const parts = [most && `at most ${count(most)}`, age && `for ${typeof age === 'number' ? exactDuration(age) : age}`].filter(Boolean)
     return parts.length === 0 ? `${without} ${items}` : `${items}, ${parts.join(', ')}`
   }
-  const text = `Keeps ${describe({ count: keep?.count, age })}`
+  const text = `Keeps ${describe(keep)}`
   if (!app.mayChange) return el('p', { class: 'note keep', 'data-key': path }, text)
-  const save = change(async ({ target: form }) => {
-    const { elements } = form
-    const body = { count: elements.count.value === '' ? undefined : Number(elements.count.value), age: elements.age.value.trim() || undefined }
-    const isNone = (body.count ?? body.age) === undefined
-    const mayDelete = without === 'all' ? !isNone : keep !== undefined
-    const warning = `It will keep ${describe(body)}. ${isNone ? `All its ${items}` : 'The others'} are deleted with their ${lost}.`
-    if (mayDelete && !await confirmed(`Change what ${name} keeps?`, warning, 'Change')) return
-    await app.send(`queues/${inPath(name)}/${path}`, isNone ? { method: 'DELETE' } : { method: 'POST', body })
-    say(`${name} keeps ${describe(body)}`)
+  const showStored = async form => {
     await app.refresh()
-    // A field in which the user has typed would not follow later changes, and the next save would undo those.
     form.reset()
+    for (const field of form.elements) typedOver.delete(field)
+  }
+  const save = change(async ({ target: form }) => {
+    const body = changesOf(form, keep)
+    if (Object.keys(body).length === 0) {
+      say('You have changed nothing')
+      return await showStored(form)
+    }
+    const next = { ...keep, ...Object.fromEntries(Object.entries(body).map(([limit, { to }]) => [limit, to])) }
+    const isNone = !next.count && !next.age
+    const mayDelete = without === 'all' ? !isNone : keep !== undefined
+    const warning = `It will keep ${describe(next)}. ${isNone ? `All its ${items}` : 'The others'} are deleted with their ${lost}.`
+    if (mayDelete && !await confirmed(`Change what ${visible(name)} keeps?`, warning, 'Change')) return
+    await app.send(`queues/${inPath(name)}/${path}`, { method: 'PATCH', body }).catch(async error => {
+      if (error.kind === 'ConflictError') await showStored(form)
+      throw error
+    })
+    say(`Changed which ${items} ${visible(name)} keeps`)
+    await showStored(form)
   })
+  const noteTyping = ({ target }) => { if (!typedOver.has(target)) typedOver.set(target, keep?.[target.name] ?? null) }
   return el('details', { class: 'keep', 'data-key': path }, el('summary', { class: 'note' }, text),
-    el('form', { onsubmit: save },
+    el('form', { onsubmit: save, oninput: noteTyping },
       el('label', null, 'At most', el('input', { name: 'count', type: 'number', min: 1, max: 1_000_000, value: keep?.count })),
       el('label', null, 'For', el('input', {
-        name: 'age', type: 'text', value: age, placeholder: '7d', pattern: '.*[a-z] *', title: 'A duration with its unit, such as 7d'
+        name: 'age', type: 'text', value: keep?.age && exactDuration(keep.age), placeholder: '7d', pattern: '.*[a-z] *',
+        title: 'A duration with its unit, such as 7d'
       })),
       el('button', { type: 'submit', class: 'small primary' }, 'Save'),
       el('span', { class: 'note' }, `Leave both empty to keep ${hint}`)))
@@ -93,11 +123,11 @@ function limitsText ({ concurrency, rate, period }) {
 function drawQueueMenu (app, { name, paused }) {
   return el('menu', null,
     changeButton(app, name, paused
-      ? { label: 'Resume', path: '/resume', done: () => `${name} continues` }
-      : { label: 'Pause', path: '/pause', done: () => `${name} is paused` }),
+      ? { label: 'Resume', path: '/resume', done: () => `${visible(name)} continues` }
+      : { label: 'Pause', path: '/pause', done: () => `${visible(name)} is paused` }),
     changeButton(app, name, {
-      label: 'Delete queue', kind: 'danger', method: 'DELETE', path: '', done: () => `${name} is deleted`,
-      ask: [`Delete the queue ${name}?`, 'All its items, ids, settings and limits are lost.', 'Delete']
+      label: 'Delete queue', kind: 'danger', method: 'DELETE', path: '', done: () => `${visible(name)} is deleted`,
+      ask: [`Delete the queue ${visible(name)}?`, 'All its items, ids, settings and limits are lost.', 'Delete']
     }))
 }
 
@@ -125,7 +155,7 @@ export function queues (app) {
     if (!isWhole && link?.feed.value !== undefined) first ??= { ...link.feed.value, name: linked }
     return [
       isWhole && link !== undefined && first === undefined &&
-        drawWarning('link', 'warn', `There is no queue ${linked}`, 'It may have been deleted'),
+        drawWarning('link', 'warn', `There is no queue ${visible(linked)}`, 'It may have been deleted'),
       [first, ...queues.filter(queue => queue !== first)].filter(Boolean).map(queue => drawQueue(app, queue, open, show)),
       drawPager('queues', more ? queues.at(-1).name : undefined)
     ]
