@@ -14,6 +14,8 @@ import type { PeerId } from '@libp2p/interface'
 
 /** The knowledge that a node has about the connections below its command streams. */
 export interface PeerSockets {
+  /** Stands in for the round trip where the streams do not measure it. */
+  readonly seemsFar?: (peer: PeerId) => boolean
   /** See `IdleConnections.checkSilent`. */
   readonly checkSilent?: (peer: PeerId) => Promise<unknown> | undefined
   /** Returns the bytes that the sockets to a peer have received. They show life while large requests are ahead of a probe. */
@@ -69,6 +71,8 @@ export class CommandStreams implements CommandPort {
   }
 
   roundTripMs (peer: PeerId): number { return this.connections.opened(peer.toString())?.roundTripMs ?? 0 }
+
+  isFar (peer: PeerId): boolean { return this.roundTripMs(peer) > 0 || this.sockets.seemsFar?.(peer) === true }
 
   hasStream (peer: PeerId): boolean { return this.connections.opened(peer.toString()) !== undefined || peer.equals(this.self) }
 

@@ -19,6 +19,7 @@ import { CommandStreams } from '../mesh/command-port.js'
 import { ConnectionMonitor } from '../mesh/peers/connection-monitor.js'
 import { Redials } from '../mesh/redials.js'
 import { isRemote } from '../mesh/libp2p/this-machine.js'
+import { seemsFar } from '../mesh/libp2p/yamux-windows.js'
 import type { NodeNetwork } from './assemble-node.js'
 import type { Stops } from '../base/async/stops.js'
 import type { OwnDht } from '../mesh/dht/own-dht.js'
@@ -104,6 +105,7 @@ export class Libp2pNetwork implements NodeNetwork {
       hasStream: peer => connections.opened(peer) !== undefined
     })
     const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, {
+      seemsFar: peer => dialer.getConnections(peer).some(seemsFar),
       checkSilent: peer => this.idle?.checkSilent(peer),
       received: peer => dialer.getConnections(peer).reduce((sum, connection) => sum + (bytesReceived(connection) ?? 0), 0),
       onWait: (peer, intervalMs) => { redials.watch(peer, intervalMs) }

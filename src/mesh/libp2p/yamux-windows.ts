@@ -52,6 +52,11 @@ const windows = new WeakMap<object, ReceiveWindow>()
 /** Returns the shortest round trip of a stream's connection, in ms. 0 if it is below 10 ms, not known yet, or the muxer is not patched. */
 export function roundTripOf (stream: object): number { return windows.get(stream)?.path.roundTripMs ?? 0 }
 
+/** Returns whether a connection without a patched muxer is long. libp2p knows only its last ping, which load can delay. */
+export function seemsFar (connection: { readonly rtt?: number, readonly streams: readonly object[] }): boolean {
+  return (connection.rtt ?? 0) >= MIN_ROUND_TRIP_MS && !connection.streams.some(stream => windows.has(stream))
+}
+
 /** Lets the window of a stream follow the distance. Its reader must never pause it, so that the window takes no memory. */
 export function allowWideWindow (stream: object): void {
   const window = windows.get(stream)

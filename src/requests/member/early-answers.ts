@@ -12,9 +12,6 @@ import type { Proposed } from '../protocol/proposed.js'
  */
 export const MAX_AHEAD = 1_024
 
-/** While the leader responds within this many ms, as on one machine, an offer costs more time than it saves. */
-export const QUICK_MS = 8
-
 /** A write that this member has sent on with an id. */
 export interface ForwardedWrite {
   readonly id: string

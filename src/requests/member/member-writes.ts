@@ -15,7 +15,7 @@ import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
 import { QUEUED_PART, requireField } from '../protocol/requests.js'
 import { ArrivalOrder } from './arrival-order.js'
 import { checkKnown } from './command-gate.js'
-import { needsLeadersAnswer, QUICK_MS } from './early-answers.js'
+import { needsLeadersAnswer } from './early-answers.js'
 import { callLeader, committedIndexOf } from './leader-calls.js'
 import { isBulk } from './leader-queue.js'
 import { ReserveAllowance } from './reserve-allowance.js'
@@ -44,7 +44,7 @@ interface GroupParts {
 }
 
 export interface MemberWritesInit extends LeaderCallsInit {
-  readonly node: LeaderCallsInit['node'] & Pick<NodeContext, 'newId' | 'space'>
+  readonly node: LeaderCallsInit['node'] & Pick<NodeContext, 'newId' | 'port' | 'space'>
   readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'isTentative'>
   readonly access: Pick<Access, 'waitsFor'>
   /** Returns a client of the members, for use while this node is not one. */
@@ -67,8 +67,6 @@ export class MemberWrites {
   #sender: WriteSender | undefined
   /** Exists during a shortage of disk space, in the directory of a pool. */
   #allowance: ReserveAllowance | undefined
-  /** Time in which the leader has responded to the last forwarded write. */
-  #responseMs = Infinity
 
   constructor (private readonly init: MemberWritesInit) {}
 
@@ -100,14 +98,14 @@ export class MemberWrites {
   }
 
   #callWith (write: PendingWrite, kv: boolean, options: RequestOptions, elsewhere: boolean): Promise<Proposed> {
-    const { member: { namespace }, node, openGroup } = this.init
+    const { member: { namespace, leader }, node, openGroup } = this.init
     const copies = elsewhere && isFirstHop(options)
       ? new RepeatedWrite(this.#sender ??= new WriteSender(node), `a write in ${namespace}`, options.once)
       : undefined
     const idOfCopy = (): WriteId | undefined => copies === undefined ? options.once : copies.id
     const recent = openGroup()?.writes
-    const startedAt = node.clock.now()
-    const withoutOffer = this.#responseMs < QUICK_MS || undefined
+    // An offer saves a round trip, and costs a message. A near leader that responds late is busy, and the message would only add to that.
+    const withoutOffer = leader === undefined || node.port.isFar?.(leader) !== true || undefined
     const called = callLeader<Proposed>(this.init, {
       what: 'a write',
       write: true,
@@ -126,7 +124,6 @@ export class MemberWrites {
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
         recent?.noteCommitted(done.index)
-        this.#responseMs = node.clock.now() - startedAt
         return write.settle(explainRefused(done, write, { namespace, peer }))
       },
       race: withoutOffer === true ? undefined : response => this.#answerEarly(response, write, kv, idOfCopy(), options)

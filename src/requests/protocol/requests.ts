@@ -13,6 +13,8 @@ import type { PeerId } from '@libp2p/interface'
 export interface CommandPort {
   /** Returns the round trip to a peer in ms, or 0 if it is short or unknown. */
   roundTripMs?: (peer: PeerId) => number
+  /** Returns whether that round trip takes 10 ms or more. */
+  isFar?: (peer: PeerId) => boolean
   /** Returns whether the peer is this node, or has an open stream. Only then is its round trip known. */
   hasStream?: (peer: PeerId) => boolean
   /** Returns the most bytes to gather into one request to a peer. Infinity unless the path is slow. */

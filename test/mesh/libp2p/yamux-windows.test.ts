@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { limitFrames } from '../../../src/mesh/libp2p/frame-limit.js'
 import { pace } from '../../../src/mesh/libp2p/send-window.js'
 import { tunedYamux } from '../../../src/mesh/libp2p/tuning.js'
-import { allowWideWindow, roundTripOf } from '../../../src/mesh/libp2p/yamux-windows.js'
+import { allowWideWindow, roundTripOf, seemsFar } from '../../../src/mesh/libp2p/yamux-windows.js'
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 
@@ -82,6 +82,12 @@ const windowOf = ({ receiver }: Transfer): number => (receiver as unknown as { r
 describe('the window of a stream', () => {
   beforeEach(() => { vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] }) })
   afterEach(() => { vi.useRealTimers() })
+
+  it('goes by the ping of libp2p only if no stream measures the round trip', async () => {
+    const { sender } = await open({ roundTripMs: 2 })
+    const connections = [{ rtt: 50, streams: [sender] }, { rtt: 50, streams: [{}] }, { rtt: 2, streams: [{}] }, { streams: [] }]
+    expect(connections.map(seemsFar)).toEqual([false, true, false, false])
+  })
 
   it('grows with each round trip, up to 16 MiB', async () => {
     const transfer = await open({ frameBytes: MIB / 4 })

@@ -448,7 +448,7 @@ describe('handleRequest', () => {
     const made = fake({
       policy: encodePolicy(setRole(setRole(emptyPolicy, 'greedy', jobs, 'write'), EVERYBODY, jobs, 'write')),
       member: { group: { clusterId: new Uint8Array(32), propose: async ([command]: Uint8Array[]) => [{ index: kv.revision + 1, result: kv.apply(command).answer }] } },
-      node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
+      node: { clock: systemClock, deadlines: new Deadlines(systemClock), port: {} }
     })
     Object.assign(made.host, { openGroup: openGroupOf(made.host), writes: new MemberWrites({
       ...made.host, node: { ...made.host.node, self: 'self' as never },

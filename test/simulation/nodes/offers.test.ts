@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { CommandStreams } from '../../../src/mesh/command-port.js'
 import { inMacrotask } from './drain.js'
 import { hostOf, Triangle } from './triangle.js'
 import type { Plan } from './plan.js'
@@ -51,20 +52,17 @@ describe('a write that a voter forwards', () => {
     })
   })
 
-  it('gets no offer after a quick response, and gets one again after a slow response', async () => {
+  it('gets an offer only if the link is long, however late the leader responds', async () => {
     await inMacrotask(() => {
       const triangle = distant({ network: { meanMs: 0.1, loss: 0, duplicate: 0, reorder: 0, quiet: 0 } })
       const { world, cluster, cutOff: writer } = triangle
-      const moveApart = (ms: number): void => { for (const a of world.nodes) for (const b of world.nodes) world.mesh.slowWay(a, b, ms) }
-      const settle = (): void => { triangle.await('the response has arrived', async () => { await world.sleep(10 * ONE_WAY_MS) }) }
-      const write = (value: string): number => applyOn(triangle, writer, async () => await cluster.set('k', value))
-      moveApart(0)
-      write('near')
-      settle()
-      moveApart(ONE_WAY_MS)
-      expect(write('first')).toBeGreaterThan(4 * ONE_WAY_MS)
-      settle()
-      expect(write('second')).toBeLessThan(3 * ONE_WAY_MS)
+      const write = (value: string): number => {
+        triangle.await('the last response has arrived', async () => { await world.sleep(10 * ONE_WAY_MS) })
+        return applyOn(triangle, writer, async () => await cluster.set('k', value))
+      }
+      for (const value of ['first', 'second']) expect(write(value)).toBeGreaterThan(4 * ONE_WAY_MS)
+      using _measured = vi.spyOn(CommandStreams.prototype, 'roundTripMs').mockReturnValue(2 * ONE_WAY_MS)
+      expect(write('third')).toBeLessThan(3 * ONE_WAY_MS)
     })
   })
 

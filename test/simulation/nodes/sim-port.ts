@@ -51,7 +51,6 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
 }
 
 class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'> {
-  readonly roundTripMs = 0
   /** Each response counts as a byte. */
   bytesReceived = 0
   /** Resets the requests that a silent cut has swallowed. A stream has no gaps, so they end when a later response arrives. */
@@ -61,6 +60,9 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
   private stream = { hasGap: false, waits: new Set<() => void>() }
 
   constructor (private readonly world: World, private readonly node: SimNode, private readonly peer: string) {}
+
+  /** Only a member with a distant leader asks for offers, which late acknowledgements are there to test. */
+  get roundTripMs (): number { return this.world.plan.network.ackLagMs ?? 0 }
 
   async request (body: RequestBody, { timeout, signal, keys }: RequestLimits = {}): Promise<Response> {
     const { node, world, peer } = this
