@@ -6,6 +6,7 @@ import { Mesh } from '../../test/support/mesh.js'
 import { execute, parseCommand } from '../../src/cli/args.js'
 import { ownerOf } from '../../src/cli/commands/election.js'
 import { problemsOf } from '../../src/cli/commands/whole-node.js'
+import { withConditions } from '../../src/requests/protocol/health-conditions.js'
 import { UsageError } from '../../src/cli/usage-error.js'
 import { createNode, generateEncryptionKey, LeaseNotFoundError, NoLeaderError, NotAuthorizedError } from '../../src/index.js'
 import { keyOption } from '../../src/api/protections.js'
@@ -97,8 +98,8 @@ it('status and ready cover all namespaces of the node, and fail if one has not f
 
 it.each(['joining', 'removed'])('status does not call a node healthy that is %s, although it knows a leader', state => {
   expect(problemsOf(cluster.stats())).toEqual([])
-  expect(problemsOf({ ...cluster.stats(), state } as ClusterStats)).toEqual([`this node is ${state}`])
-  expect(problemsOf({ ...cluster.stats(), diskStalled: true })).toHaveLength(1)
+  expect(problemsOf(withConditions({ ...cluster.stats(), state } as ClusterStats))).toEqual([`this node is ${state}`])
+  expect(problemsOf(withConditions({ ...cluster.stats(), diskStalled: true }))).toHaveLength(1)
 })
 
 it('ready waits for the join of a namespace of which the program has only a client so far', async () => {

@@ -34,6 +34,21 @@ export interface OtherGroup {
   readonly peers: readonly string[]
 }
 
+/** Names a condition. docs/internals/readiness.md says which checks each one fails. A later version may add codes. */
+export type HealthCode =
+  | 'failed' | 'disk-stalled' | 'machine-hangs' | 'damaged' | 'disputed' | 'needs-decision' | 'not-admitted' | 'no-path' | 'not-serving'
+  | 'no-majority' | 'no-leader' | 'leader-change' | 'waiting' | 'second-group' | 'catching-up' | 'behind' | 'disk-full' | 'disk-short'
+  | 'voter-fault' | 'no-spare-voter' | 'snapshot-failing' | 'digest-failing' | 'backups-behind' | 'quota-full' | 'quota-near' | 'cron-ahead'
+
+/** Something that is wrong with a member or its group, or that may soon be. */
+export interface HealthCondition {
+  readonly code: HealthCode
+  /** `error`: the member does not serve, or data is in danger. `warning`: it needs attention if it lasts. `notice`: all still works. */
+  readonly level: 'error' | 'warning' | 'notice'
+  /** A sentence for people. Its words may change. */
+  readonly message: string
+}
+
 /**
  * How one member sees its group. Indexes are positions in the group's log, from 1, and 0 while there is no group. Counters start at 0 when
  * the member opens the group, so a restart resets them.
@@ -45,6 +60,8 @@ export interface ClusterStats {
   readonly clusterId: string
   /** The present role of this node in the namespace. */
   readonly state: ClusterState
+  /** All that is wrong with this member or its group. Absent if nothing is. */
+  readonly conditions?: readonly HealthCondition[] | undefined
   /** Number of the current term. It rises with every election. */
   readonly term: number
   /** Peer id of the leader. Absent if this member knows none. */

@@ -43,6 +43,7 @@ import { PendingWrite } from '../requests/protocol/pending-write.js'
 import { printAs } from '../base/print-as.js'
 import { SIGNS, signsOf } from './change-signs.js'
 import { successorIn } from '../recovery/restore/closing.js'
+import { withConditions } from '../requests/protocol/health-conditions.js'
 import type { PeerId } from '@libp2p/interface'
 import type { EventHandler, TypedEventEmitter } from 'main-event'
 import type { Share } from '../scheduling/scheduler.js'
@@ -326,7 +327,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     await this.host.destroy({ timeoutMs: this.host.options.requestMs, hasDefaultTimeout: true, signal: options?.signal, clusterId })
   }
 
-  async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }
+  async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, this, checkReady(options)) }
 
   async verify (options?: VerifyOptions): Promise<Verification> {
     const limits = checkVerify(options)
@@ -421,7 +422,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
     const quota = this.localQuota()
     const optional = { ...pendingMerges, ...quota.usage === undefined ? {} : { quota }, ...this.#soundness() }
-    return { ...stats, ...optional, ...this.host.writes.counters, atRest, setAside, servedThrough: route.servedThrough?.toString() }
+    const all = { ...stats, ...optional, ...this.host.writes.counters, atRest, setAside, servedThrough: route.servedThrough?.toString() }
+    return withConditions(all, { whyBehind: this.host.whyBehind, isChangingLeader: this.host.openGroup?.isChangingLeader })
   }
 
   async dropSetAside (incarnation?: string): Promise<void> {

@@ -374,6 +374,7 @@ function clusterReport (cluster: Cluster): ClusterReport {
   const stats = { ...cluster.stats() }
   delete stats.disk
   delete stats.late
+  delete stats.conditions
   const { backups } = stats
   const internals = cluster[INTERNALS]
   return {

@@ -5,6 +5,7 @@ import { INTERNALS } from '../member/context/internals.js'
 import { UNTIL_SILENT } from './calls.js'
 import { PipedHandle } from './piped-handle.js'
 import { printAs } from '../base/print-as.js'
+import { withConditions } from '../requests/protocol/health-conditions.js'
 import type { PeerId } from '@libp2p/interface'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
 import type { ClusterReport, NodeReport } from './protocol.js'
@@ -88,7 +89,7 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
     if (this.init.isSilent()) Object.assign(stats, { leader: undefined, faultTolerance: undefined })
     const last = stats.backups?.last
     if (last !== undefined) Object.assign(last, { ageMs: Math.max(0, Date.now() - last.at) })
-    return { ...stats, ...disk === undefined ? {} : { disk }, ...late === undefined ? {} : { late } }
+    return withConditions({ ...stats, ...disk === undefined ? {} : { disk }, ...late === undefined ? {} : { late } }, report)
   }
 
   /** The child gets commands in bundles, so their limits are checked here. */

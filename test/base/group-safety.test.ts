@@ -65,7 +65,7 @@ describe('the safety of a group', () => {
     [{ shortages: { b: 'full' }, silent: ['c'] }, -1, ['node b has a full disk', 'node c does not answer']],
     [{ silent: ['b', 'c'] }, -1, ['node b does not answer', 'node c does not answer']],
     [{ paths: [{ ends: ['b', 'c'] }] }, 0, ['nodes b and c do not reach each other']],
-    [{ paths: [{ ends: ['b', 'c'], relay: 'a' }] }, 0, ['nodes b and c reach each other only through a']],
+    [{ paths: [{ ends: ['b', 'c'], relay: 'a' }] }, 0, ['nodes b and c reach each other only through a (another relay would help)']],
     [{ paths: [{ ends: ['b', 'c'], relay: 'other' }] }, 1, []],
     [{ paths: [{ ends: ['b', 'c'], relay: 'a', spares: ['other'] }] }, 1, []],
     [{ paths: [{ ends: ['b', 'learner'] }] }, 1, []],

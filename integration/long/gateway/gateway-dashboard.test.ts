@@ -6,6 +6,7 @@ import { systemClock } from '../../../src/base/async/clock.js'
 import { MeshView } from '../../../src/addons/gateway/mesh-view.js'
 import { ServedNamespaces } from '../../../src/addons/gateway/served-namespaces.js'
 import { hasBrowser, launchBrowser } from '../../support/browser.js'
+import { conditionsOf } from '../../../src/requests/protocol/health-conditions.js'
 import type { Browser, Page } from 'playwright-core'
 import type { NodeProcess } from '../../../test/support/node.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
@@ -68,7 +69,7 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
   it('agrees with isReady() about a group without a leader', async () => {
     const problemOf = async (group: object): Promise<unknown> =>
       await page.evaluate(`import(document.querySelector('script[type=module]').src.replace('app.js', 'overview.js'))
-        .then(({ problemOf }) => problemOf(${JSON.stringify({ members: [], faultTolerance: 1, ...group })})?.level)`)
+        .then(({ problemOf }) => problemOf(${JSON.stringify(group)})?.level)`)
     const view = new MeshView(node, new ServedNamespaces(node.raft, undefined, systemClock, NO_POOLS), systemClock)
     const seen: Array<{ group: NamespaceView, isReady: boolean }> = []
     const look = (): void => { seen.push({ group: view.snapshot(() => true).namespaces[0], isReady: node.isReady() }) }
@@ -79,8 +80,9 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     const between = seen.filter(({ group }) => group.leader === undefined)
     expect(between.length).toBeGreaterThan(0)
     for (const { group, isReady } of between) expect([isReady, await problemOf(group)]).toEqual([true, undefined])
-    expect(await problemOf({ unready: 'there is no leader' })).toBe('bad')
-    expect(await problemOf({ leader: 'a', unready: 'this node is joining' })).toBe('warn')
+    expect(await problemOf({ conditions: conditionsOf({ state: 'follower' }) })).toBe('bad')
+    expect(await problemOf({ conditions: conditionsOf({ state: 'joining', leader: 'a' }) })).toBe('warn')
+    expect(await problemOf({ conditions: conditionsOf({ state: 'leader', leader: 'a', dispute: 'they differ' }) })).toBe('bad')
   })
 
   it('shows the usage of a quota', async () => {
@@ -315,7 +317,7 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await dialog.getByText('no voter may fail').waitFor()
     expect(voters()).toBe(3)
     await dialog.getByRole('button', { name: 'Take vote anyway' }).click()
-    await page.getByText('If one more voter fails, writes stop').waitFor()
+    await page.locator('#warnings').getByText('No voter may fail').waitFor()
     expect(voters()).toBe(2)
     const lastButOne = cluster.members().find(({ voter }) => voter)?.peer.toString()
     await page.locator(`tr[data-key="${lastButOne}"]`).getByRole('button', { name: 'Take vote' }).click()
@@ -340,7 +342,7 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByText('All groups healthy').waitFor()
     const victim = others.find(({ peer }) => peer !== cluster.leader()?.toString()) as NodeProcess
     await victim.kill('SIGKILL')
-    await page.getByText('If one more voter fails, writes stop').waitFor()
+    await page.locator('#warnings').getByText('No voter may fail').waitFor()
     await page.getByRole('row', { name: victim.peer.slice(-6) }).getByText('no answer').waitFor()
     expect(await page.getByRole('row', { name: victim.peer.slice(-6) }).locator('.lag').innerText()).toMatch(/^unreachable since .*\(at least \d+ s\)$/)
     await page.setViewportSize({ width: 390, height: 800 })

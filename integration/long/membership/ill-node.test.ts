@@ -66,10 +66,10 @@ it('a leader and a follower of quiet groups report the lost majority when the tw
   const metrics = await (await fetch(`${web.url}/metrics`)).text()
   for (const { namespace } of clusters) {
     expect(metrics).toContain(`raft_fault_tolerance{namespace="${namespace}"} -1\n`)
-    expect(await command('status', namespace)).toMatch(/may fail +-1 voters: the majority is lost/)
+    expect(await command('status', namespace)).toMatch(/may fail +none: the majority of the voters is lost/)
     const members = await command('members', namespace)
     for (const { peer } of others) expect(members).toMatch(new RegExp(`${peer} +voter +unreachable`))
-    expect(members).toContain('may fail: -1 voters: the majority is lost')
+    expect(members).toContain('may fail: none: the majority of the voters is lost')
   }
 })
 

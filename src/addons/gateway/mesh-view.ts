@@ -1,9 +1,8 @@
 import { mainAddress } from '../../mesh/peers/describe-node.js'
 import { timeLimit } from '../../base/async/signals.js'
-import { whyUnready } from '../../node/readiness/node-readiness.js'
 import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
-import type { Client, Cluster, ClusterStats, DiskStats, QuotaStatus } from '../../api/api.js'
+import type { Client, Cluster, ClusterStats, DiskStats, HealthCondition, QuotaStatus } from '../../api/api.js'
 import type { Clock } from '../../base/async/clock.js'
 
 /** One member of a group, as it last described itself. */
@@ -34,20 +33,13 @@ export interface NamespaceView {
   readonly state: string
   readonly term: number
   readonly leader?: string | undefined
-  /** Why the namespace keeps this node from being ready. Absent during a change of the leader that takes no longer than usual. */
-  readonly unready?: string | undefined
+  readonly conditions: readonly HealthCondition[]
   readonly commitIndex: number
   readonly faultTolerance?: number | undefined
   readonly faults?: readonly string[] | undefined
   readonly relayed?: ClusterStats['relayed']
-  readonly needsDecision?: string | undefined
-  readonly missingPath?: string | undefined
-  readonly joinRefusal?: string | undefined
   readonly quota?: QuotaStatus | undefined
   readonly backups?: ClusterStats['backups']
-  /** Number of other groups under this name. */
-  readonly otherGroups: number
-  readonly waitsFor?: string | undefined
   readonly members: readonly MemberView[]
 }
 
@@ -117,18 +109,10 @@ export class MeshView {
 
   #view (cluster: Cluster): NamespaceView {
     const own = cluster.stats()
-    const { namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision, otherGroups } = own
+    const { namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, conditions = [], relayed, quota, backups } = own
     const leading = leader === this.node.peerId.toString() ? own : this.#freshStats(`${namespace} ${leader}`)
     return {
-      namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
-      unready: whyUnready(cluster),
-      relayed: own.relayed,
-      missingPath: own.missingPath,
-      joinRefusal: own.joinRefusal,
-      quota: own.quota,
-      backups: own.backups,
-      otherGroups: otherGroups.length,
-      waitsFor: own.waitsFor,
+      namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, conditions, relayed, quota, backups,
       members: cluster.members().map(member => {
         const { name, voter, self } = member
         const peer = member.peer.toString()

@@ -1,8 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { Counter, Gauge, Registry } from 'prom-client'
 import { LATENCY_BOUNDS } from '../../engine/loop/apply-latency.js'
-import { quotaShare, raftMetrics } from '../../node/reports/metrics.js'
-import { whyNotServing } from '../../node/readiness/node-readiness.js'
+import { raftMetrics } from '../../node/reports/metrics.js'
 import { histogram } from './histogram.js'
 import { addPoolMetrics } from './pool-metrics.js'
 import { addWorkMetrics } from './work-metrics.js'
@@ -13,11 +12,9 @@ import type { Metric } from 'prom-client'
 
 /**
  * Number of namespaces that always have all metrics. Each is a time series, and a node can have thousands of namespaces. As many again have
- * them for each kind of trouble.
+ * them for each condition.
  */
 const MOST = 100
-/** Share of its quota from which on a namespace counts as near it. */
-const NEAR_QUOTA = 0.8
 /**
  * The metrics that the alert rules read. All namespaces have them, also those that are well: a rule compares a member with the others, and
  * with its past.
@@ -28,16 +25,6 @@ const OF_ALL = new Set([
   'raft_quota_used_ratio', 'raft_cron_jobs_ahead', 'raft_backup_overdue', 'raft_backup_failing', 'raft_snapshot_failing',
   'raft_digest_failing'
 ])
-
-const troubles: ReadonlyArray<(stats: ClusterStats, cluster: Cluster) => boolean> = [
-  (_stats, cluster) => whyNotServing(cluster) !== undefined,
-  ({ quota }) => (quotaShare(quota) ?? 0) >= NEAR_QUOTA,
-  ({ cronJobsAhead = 0 }) => cronJobsAhead > 0,
-  ({ snapshotFailure, digestFailure }) => snapshotFailure !== undefined || digestFailure !== undefined,
-  ({ backups }) => backups?.state === 'overdue' || backups?.state === 'failing',
-  ({ faultTolerance, configuration }) => faultTolerance === 0 && configuration.voters.length > 2,
-  ({ state, damage, dispute, otherGroups }) => state === 'failed' || damage !== undefined || dispute !== undefined || otherGroups.length > 0
-]
 
 /**
  * Returns a function that writes the metrics of a node in Prometheus' text format. They are the same that libp2p's metrics components get,
@@ -51,7 +38,8 @@ export function prometheusMetrics (
     const registry = new Registry()
     const open = served.all().filter(({ namespace }) => isOpen(namespace))
     const all = await statsOf(open)
-    const troubled = troubles.flatMap(isTroubled => all.filter((one, i) => i >= MOST && isTroubled(one, open[i])).slice(0, MOST))
+    const found = all.slice(MOST).flatMap(stats => (stats.conditions ?? []).map(({ code }) => ({ code, stats })))
+    const troubled = [...Map.groupBy(found, ({ code }) => code).values()].flatMap(same => same.slice(0, MOST).map(({ stats }) => stats))
     const stats = [...new Set([...all.slice(0, MOST), ...troubled])]
     const namespaces = (metric: string): readonly ClusterStats[] => OF_ALL.has(metric) ? all : stats
     for (const { name, label, help, isCounter, read } of raftMetrics({ node: () => raft.stats(), namespaces })) {

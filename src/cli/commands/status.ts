@@ -1,13 +1,12 @@
 import { NotAuthorizedError } from '../../errors.js'
 import { describeCatchUp } from '../../base/catch-up-progress.js'
-import { isShuttingDown, MAY_BE_CUT_OFF } from '../../base/group-safety.js'
+import { NO_MAJORITY } from '../../base/group-safety.js'
 import { shell } from '../../base/shell.js'
 import { splitWarning } from '../../member/membership/split-warning.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { distinctNamer } from '../node-names.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
-import { waitText } from '../../requests/protocol/given-way.js'
 import { quarantineProblem, readQuarantine } from './quarantine.js'
 import { withClient } from '../with-client.js'
 import { quotaRows } from './quota.js'
@@ -40,13 +39,8 @@ async function listMembers (client: Client, _parsed: Parsed, { signal, output, j
 
 type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable' | 'relayed'>
 
-function toleranceText (faultTolerance: number | undefined, faults: readonly string[]): string {
-  if (faultTolerance === undefined) return 'not known'
-  const lost = faults.includes(MAY_BE_CUT_OFF)
-    ? 'the majority is lost or out of reach, so this member cannot write'
-    : 'the majority is lost, so nothing can be written'
-  const loss = isShuttingDown(faults) ? 'the majority is being lost' : lost
-  return `${faultTolerance} voters${faultTolerance < 0 ? `: ${loss}` : ''}`
+function toleranceText (faultTolerance: number | undefined): string {
+  return faultTolerance === undefined ? 'not known' : faultTolerance < 0 ? `none: ${NO_MAJORITY}` : `${faultTolerance} voters`
 }
 
 function relayedText ({ between, relay, spares }: RelayedLink, nameOf = (peer: string): string => peer): string {
@@ -101,7 +95,7 @@ function memberLines (
   ])
   return [
     `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}   ` +
-      `may fail: ${toleranceText(faultTolerance, faults)}`,
+      `may fail: ${toleranceText(faultTolerance)}`,
     ...table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows]),
     ...relayed.map(link => `relayed: ${relayedText(link, nameOf)}`),
     ...faults.map(fault => `fault: ${fault}`)
@@ -111,7 +105,7 @@ function memberLines (
 function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): string[] {
   const {
     namespace, clusterId, state, term, leader, commitIndex, appliedIndex, firstIndex, lastIndex, logBytes, progress, provisional,
-    faultTolerance, needsDecision, otherGroups, pendingMerges = [], damage, dispute, commandSet, outdated
+    faultTolerance, conditions = [], otherGroups, pendingMerges = [], commandSet, outdated
   } = stats
   const lines = table([
     ['namespace', namespace],
@@ -119,8 +113,7 @@ function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): strin
     ['state', `${state}, term ${term}`],
     ...stats.catchUp === undefined ? [] : [['catching up', describeCatchUp(stats.catchUp)]],
     ['leader', leader ?? 'none'],
-    ['may fail', toleranceText(faultTolerance, stats.faults ?? [])],
-    ...[stats.machineHang ?? [], stats.faults ?? []].flat().map(fault => ['fault', fault]),
+    ['may fail', toleranceText(faultTolerance)],
     ...(stats.relayed ?? []).map(link => ['relayed', relayedText(link)]),
     ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
     ...stats.disk === undefined ? [] : [['disk', diskText(stats.disk)]],
@@ -135,12 +128,7 @@ function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): strin
       : [['machine', `version ${stats.machineVersion}, and this member knows ${stats.knownMachineVersion}`]],
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
-  if (stats.joinRefusal !== undefined) lines.push('', `NOT ADMITTED: ${stats.joinRefusal}`)
-  if (stats.missingPath !== undefined) lines.push('', `No leader here: ${stats.missingPath}`)
-  if (stats.hasGivenWay === true) {
-    lines.push('', `WAITING: this group has given way to cluster ${stats.waitsFor}, and its nodes move once that one has the data. ` +
-      'If that group is lost, see docs/operating/two-groups.md')
-  } else if (stats.waitsFor !== undefined) lines.push('', `WAITING: ${waitText(namespace, stats.waitsFor)}`)
+  for (const { code, message } of conditions) lines.push('', `${code.toUpperCase()}: ${message}`)
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))
   const lostValues = quarantineProblem(namespace, found)
   if (lostValues !== undefined) lines.push('', `TO CHECK: ${lostValues}`)
@@ -148,9 +136,6 @@ function statusLines (stats: ClusterStats, found: Backlogs & Quarantined): strin
     lines.push('', `This group waits for cluster ${other} to give way to it. ` +
       shell`If all nodes of that group are lost for good: raftmesh cancel-merge ${namespace} ${other}`)
   }
-  if (needsDecision !== undefined) lines.push('', `TO DECIDE: ${needsDecision}`)
-  for (const trouble of [damage, dispute]) if (trouble !== undefined) lines.push('', `DAMAGE: ${trouble}`)
-  for (const failure of [stats.snapshotFailure, stats.digestFailure]) if (failure !== undefined) lines.push('', `FAILING: ${failure}`)
   if (outdated !== undefined) lines.push('', `New features wait until these members run a newer version: ${outdated.join(', ')}`)
   const followers = progress.filter(({ peer }) => peer !== leader)
   if (followers.length > 0) {

@@ -3,10 +3,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../scheduling/task-limit.js'
-import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { UnavailableError } from '../../errors.js'
 import { quarantineProblem, readQuarantine } from './quarantine.js'
-import { stateProblems, WAITS } from '../../node/readiness/node-readiness.js'
+import { failing } from '../../requests/protocol/health-conditions.js'
 import { isTransient } from '../../base/failures.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { keyChoice, withKeyRing } from '../key-file.js'
@@ -41,22 +40,9 @@ export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command[
 }
 
 /** Returns what is wrong with a namespace. It is healthy if the list is empty. */
-export function problemsOf (stats: ClusterStats): string[] {
-  const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups, quota } = stats
-  return [
-    ...stats.joinRefusal === undefined ? stateProblems(state, leader !== undefined) : [stats.joinRefusal],
-    diskStalled === true && 'the disk of this node does not finish its writes',
-    stats.machineHang,
-    ...faults,
-    catchUp !== undefined && (catchUp.lacksRoom === true ? describeCatchUp(catchUp) : 'this node is catching up'),
-    stats.waitsFor === undefined ? otherGroups.length > 0 && 'another group has the same name' : WAITS,
-    needsDecision, damage, dispute, stats.snapshotFailure, stats.digestFailure,
-    disk !== undefined && disk.state !== 'ok' && 'this node is short of disk space',
-    (backups?.state === 'failing' || backups?.state === 'overdue') && `the backups are ${backups.state}`,
-    ...(['bytes', 'keys'] as const).map(unit =>
-      (quota?.usage?.[unit] ?? 0) >= (quota?.limits[unit] ?? Infinity) && `the quota of ${unit} is used up`)
-  ].filter(problem => typeof problem === 'string')
-}
+export const problemsOf = (stats: ClusterStats): string[] => failing(stats, 'status').map(({ message }) => message)
+
+const spareText = (faultTolerance: number | undefined): string => (faultTolerance ?? 0) < 0 ? 'no majority' : String(faultTolerance ?? '-')
 
 interface Health extends Backlogs, Quarantined {
   namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats
@@ -95,7 +81,7 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
   const namespaces = [...joined, ...failedJoins(node)]
   const ok = namespaces.length > 0 && namespaces.every(({ problems }) => problems.length === 0)
   const rows = namespaces.map(({ namespace, problems, stats }) =>
-    [namespace, stats?.state ?? '-', leaders.get(namespace) ?? '-', String(stats?.faultTolerance ?? '-'), problems.join('; ') || 'ok'])
+    [namespace, stats?.state ?? '-', leaders.get(namespace) ?? '-', spareText(stats?.faultTolerance), problems.join('; ') || 'ok'])
   const { unmigrated = [] } = node.greeting ?? {}
   if (parsed.flag('json')) output.out(toJson({ ok, node: node.peerId.toString(), namespaces, ...unmigrated.length > 0 && { unmigrated } }))
   else if (rows.length === 0) output.err('This node has joined no namespace yet')

@@ -1,14 +1,12 @@
-import { isServingState } from '../../api/serving-states.js'
-import { NO_ROOM_TO_JOIN, withCatchUp } from '../../base/catch-up-progress.js'
 import { INTERNALS } from '../../member/context/internals.js'
+import { conditionsOf, WAITS } from '../../requests/protocol/health-conditions.js'
 import { nodeFailure } from './node-failure.js'
-import type { Cluster, Raft } from '../../api/api.js'
+import type { Cluster, ClusterStats, Raft } from '../../api/api.js'
 import type { Expected, MemberInternals, Unreadiness, WithInternals } from '../../member/context/internals.js'
 import type { KnownPools } from '../pools/node-pools.js'
 
 export const SHUTTING_DOWN = 'it is shutting down'
 export const NOT_JOINED = 'this node has not joined it yet'
-export const WAITS = 'its group waits for another group of the same name'
 export const POOL_NOT_OPEN = 'this node has not opened the pool yet'
 
 /** Returns the internals of a member's handle. A program's own implementation of `Cluster` counts as caught up, and has no queues. */
@@ -19,20 +17,13 @@ export function memberInternals (cluster: Cluster & Partial<WithInternals<Member
   }
 }
 
-/** Returns the reasons in its state and its leader why a member does not serve. The probes and `raftmesh status` each add their own. */
-export function stateProblems (state: string, hasLeader: boolean): string[] {
-  if (state === 'failed') return ['it has failed on this node: see the log for the cause']
-  return [...isServingState(state) ? [] : [`this node is ${state}`], ...hasLeader ? [] : ['there is no leader']]
-}
-
 /** Checks whether this node serves a namespace: it is a member, has a leader, and has caught up since its start. */
-export function whyNotServing (cluster: Cluster, hasLeader = cluster.leader() !== undefined): string | undefined {
-  const state = cluster.state()
-  if (state === 'joining') {
-    const { catchUp, disk } = cluster.stats()
-    return disk?.state === 'full' ? NO_ROOM_TO_JOIN : withCatchUp('this node is joining', catchUp)
-  }
-  return stateProblems(state, hasLeader).at(0) ?? whyWaiting(cluster) ?? memberInternals(cluster).whyBehind()
+export function whyNotServing (cluster: Cluster, isChangingLeader = false): string | undefined {
+  const [state, internals] = [cluster.state(), memberInternals(cluster)]
+  // All stats would cost too much for each request and each of thousands of namespaces.
+  const { catchUp, disk } = state === 'joining' ? cluster.stats() : {} as Partial<ClusterStats>
+  const facts = { state, leader: cluster.leader()?.toString(), isWaiting: internals.isWaiting(), whyBehind: internals.whyBehind() }
+  return conditionsOf({ ...facts, catchUp, disk, isChangingLeader }, 'probe').at(0)?.message
 }
 
 function whyWaiting (cluster: Cluster | undefined): string | undefined {
@@ -41,7 +32,7 @@ function whyWaiting (cluster: Cluster | undefined): string | undefined {
 
 /** Like {@link whyNotServing}, but ignores a change of the leader. Otherwise each handover would make all replicas unready together. */
 export function whyUnready (cluster: Cluster): string | undefined {
-  return whyNotServing(cluster, cluster.leader() !== undefined || memberInternals(cluster).isChangingLeader())
+  return whyNotServing(cluster, memberInternals(cluster).isChangingLeader())
 }
 
 /**

@@ -1,14 +1,8 @@
-import type { ClusterStats, NodeStats, QuotaStatus } from '../../api/api.js'
+import { quotaShare } from '../../requests/protocol/health-conditions.js'
+import type { ClusterStats, NodeStats } from '../../api/api.js'
 import type { CounterGroup, Metrics } from '@libp2p/interface'
 
 type Read = (stats: ClusterStats) => number | undefined
-
-/** Returns the used share of the limit that is nearest: 1 or more if the namespace is full. Undefined if it has no quota. */
-export function quotaShare (quota: QuotaStatus | undefined): number | undefined {
-  if (quota?.usage === undefined) return undefined
-  const share = (used: number, limit = Infinity): number => limit === 0 ? 1 : used / limit
-  return Math.max(share(quota.usage.bytes, quota.limits.bytes), share(quota.usage.keys, quota.limits.keys))
-}
 
 /** Returns undefined if this member does not know. */
 function backupIs ({ backups }: ClusterStats, state: 'failing' | 'overdue'): number | undefined {

@@ -1,4 +1,5 @@
 import { describeShortfall } from '../../base/group-safety.js'
+import { failing } from '../../requests/protocol/health-conditions.js'
 import { NOT_JOINED, POOL_NOT_OPEN } from '../readiness/node-readiness.js'
 import type { Cluster, ClusterStats, Raft } from '../../api/api.js'
 import type { Expected, Objection } from '../../member/context/internals.js'
@@ -65,7 +66,7 @@ const DISPUTED = 'the states of its members differ, and this node may have the o
 /** Checks whether the group keeps its majority and its data if this node stops now. */
 function objectionOf (cluster: Cluster, isDraining: boolean, probed: ProbedSafety | undefined): Objection | undefined {
   const stats = cluster.stats()
-  if (stats.dispute !== undefined && stats.state !== 'failed') return plainly(DISPUTED)
+  if (failing(stats, 'stop').length > 0 && stats.state !== 'failed') return plainly(DISPUTED)
   const { faultTolerance, faults = [], lacksOnlySpace } = stats
   const reported = faultTolerance === undefined ? undefined : { faultTolerance, faults, lacksOnlySpace }
   const safety = reported && (probed?.(reported, stats) ?? reported)
@@ -93,8 +94,7 @@ function isUncounted (cluster: Cluster, isDraining: boolean): boolean {
 }
 
 /** A voter with a stalled or full disk, or with a machine that hangs, is not counted, so the group has its majority without it. */
-const storesNothing = ({ diskStalled = false, disk, machineHang }: ClusterStats): boolean =>
-  diskStalled || disk?.state === 'full' || machineHang !== undefined
+const storesNothing = (stats: ClusterStats): boolean => failing(stats, 'uncounted').length > 0
 
 /** Ordinary writes do not depend on a voter that is short of space, and it may need a restart to get a larger disk. */
 function needsLargerDisk (stats: ClusterStats, lacksOnlySpace = stats.lacksOnlySpace === true): boolean {

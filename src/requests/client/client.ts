@@ -37,6 +37,7 @@ import { copyResponseBytes, freeWhenWritten } from '../../wire/index.js'
 import { reasonOf } from '../../base/failures.js'
 import { checkObject, checkOptions, checkSignal } from '../../base/arguments.js'
 import { printAs } from '../../base/print-as.js'
+import { withConditions } from '../protocol/health-conditions.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type {
@@ -295,7 +296,11 @@ export class Client extends AdminHandle implements ClientApi {
     const at = member === undefined ? undefined : checkPeer(member, 'member')
     const { json } = await this.#requests.request('stats', { stats: {} },
       (response, peer) => requireField(response.stats, 'its state', peer), { signal, at })
-    return readable('a state', () => JSON.parse(json) as ClusterStats)
+    return readable('a state', () => {
+      const stats = JSON.parse(json) as ClusterStats
+      // A member of 0.8.0 sends no conditions.
+      return stats.conditions === undefined ? withConditions(stats) : stats
+    })
   }
 
   async policy (options?: CallOptions): Promise<GroupPolicy> {

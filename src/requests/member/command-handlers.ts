@@ -603,7 +603,7 @@ async function changeMembers ({ host, by, options }: Call, body: Body<'changeMem
 
 async function ready ({ host, options }: Call, { group, withoutSplit }: Body<'ready'>): Promise<Answer> {
   if (group) return { readiness: await host.admin.readiness(options) }
-  return { readiness: await whenReady(host, { timeoutMs: options.timeoutMs * 0.9, withoutSplit }) }
+  return { readiness: await whenReady(host, host.cluster, { timeoutMs: options.timeoutMs * 0.9, withoutSplit }) }
 }
 
 function deleted ({ host, peer, request }: Call): Answer {

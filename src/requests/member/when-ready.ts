@@ -5,14 +5,18 @@ import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../wire/index.js'
 import { waitText } from '../protocol/given-way.js'
+import { failing } from '../protocol/health-conditions.js'
 import { isMember } from '../protocol/group-view.js'
 import { reasonOf } from '../../base/failures.js'
 import { splitWarning } from '../../member/membership/split-warning.js'
 import { NOT_ADMITTED } from '../../member/context/member-state.js'
 import { refusedMembersText } from './old-members.js'
+import type { Cluster } from '../../api/api.js'
 import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../formation/index.js'
+
+type WithStats = Pick<Cluster, 'stats'>
 
 const POLL_MS = 250
 
@@ -23,7 +27,9 @@ const POLL_MS = 250
  *
  * @throws UnavailableError with what is missing, after the timeout; RemovedError if an operator removed this node
  */
-export async function whenReady (parts: MemberParts, options: WhenReadyOptions & { readonly withoutSplit?: boolean }): Promise<Readiness> {
+export async function whenReady (
+  parts: MemberParts, cluster: WithStats, options: WhenReadyOptions & { readonly withoutSplit?: boolean }
+): Promise<Readiness> {
   const { timeoutMs, signal, onProgress, withoutSplit = false } = options
   const { member, node: { clock }, options: { requestMs } } = parts
   const { namespace } = member
@@ -39,7 +45,7 @@ export async function whenReady (parts: MemberParts, options: WhenReadyOptions &
     let why: string
     const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
     try {
-      const own = split() ?? await look(parts, limitMs, signal)
+      const own = split() ?? await look(parts, cluster, limitMs, signal)
       // A node that has just started may meet the other group while it waits for its own.
       const readiness = split() ?? own
       if (readiness.ready) return readiness
@@ -98,22 +104,16 @@ function splitOf ({ member: { namespace, clusterId = '' }, peers, access: { wait
   return list.length === 0 ? undefined : notReady(splitWarning(namespace, clusterId, list))
 }
 
-async function look (parts: MemberParts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
+async function look (parts: MemberParts, cluster: WithStats, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
   const { member, reads, admin } = parts
-  const { health } = parts.node
-  if (health?.lacksThreads === true) return notReady('the thread pool of this node is full, so its writes do not finish')
-  if (health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
+  // The read below would wait for the same things, and report nothing meanwhile.
+  const blocking = failing(cluster.stats(), 'ready').at(0)
+  if (blocking !== undefined) return notReady(blocking.message)
   const status = member.group?.status()
-  if (status === undefined) return notReady(member.damage ?? parts.formation.withMissingPath('its group is forming'))
-  if (health?.facts.hung?.has(status.id) === true && parts.whyBehind !== undefined) return notReady(parts.whyBehind)
-  if (parts.membership?.stranded !== undefined) return notReady(parts.membership.stranded)
+  if (status === undefined) return notReady(parts.formation.withMissingPath('its group is forming'))
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
-  if (parts.access.waitsFor !== undefined) return notReady(waitText(member.namespace, parts.access.waitsFor))
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
-  // The read would wait for the same work, and report nothing meanwhile.
-  const { catchUp } = parts
-  if (catchUp !== undefined) return notReady(parts.whyBehind ?? withCatchUp('this node is catching up', catchUp))
   await reads.readIndex(false, { timeoutMs, signal })
   const { whyBehind } = parts
   if (whyBehind !== undefined) return notReady(whyBehind)

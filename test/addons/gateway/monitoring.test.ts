@@ -7,6 +7,7 @@ import { root } from '../../docs/program.js'
 import { poolReading } from './pool-reading.js'
 import { someWork, workMetrics } from './work-reading.js'
 import type { PoolReading } from '../../../src/addons/gateway/pool-metrics.js'
+import { withConditions } from '../../../src/requests/protocol/health-conditions.js'
 import type { ServedNamespaces } from '../../../src/addons/gateway/served-namespaces.js'
 import type { ClusterStats, NodeStats } from '../../../src/index.js'
 
@@ -24,7 +25,7 @@ async function metrics (namespaces: readonly string[], isOpen: (namespace: strin
 }
 
 async function metricsOf (all: readonly ClusterStats[], isOpen: (namespace: string) => boolean, pools: readonly PoolReading[]): Promise<string> {
-  const clusters = all.map(stats => ({ namespace: stats.namespace, stats: () => stats, state: () => stats.state, leader: () => stats.leader }))
+  const clusters = all.map(stats => ({ namespace: stats.namespace, stats: () => withConditions(stats) }))
   return await prometheusMetrics({ stats: () => node }, { all: () => clusters } as unknown as ServedNamespaces)(isOpen, pools)
 }
 

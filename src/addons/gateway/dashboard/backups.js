@@ -9,8 +9,6 @@ const STATES = {
   unknown: ['', 'not known on this node']
 }
 
-export const isBehind = backups => backups?.state === 'failing' || backups?.state === 'overdue'
-
 export function drawBackups ({ state, last, lastFailure, rivalry }) {
   const [level, text] = STATES[state]
   return el('section', { class: 'card' },

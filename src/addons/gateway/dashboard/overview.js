@@ -1,5 +1,5 @@
 import { addressOf } from './address.js'
-import { drawBackups, isBehind } from './backups.js'
+import { drawBackups } from './backups.js'
 import { act, drawTable, el, svg } from './dom.js'
 import { colourOf, count, duration, plural, shortNamespace, shortPeer, timeOfDay } from './format.js'
 import { drawMembers } from './group.js'
@@ -8,7 +8,7 @@ import { drawQuota } from './quota.js'
 import { drawTimeline } from './timeline.js'
 
 /** Whether a group has been without a leader for longer than a change of the leader takes. */
-export const hasNoLeader = ({ leader, unready }) => leader === undefined && unready !== undefined
+export const hasNoLeader = ({ leader, conditions }) => leader === undefined && !conditions.some(({ code }) => code === 'leader-change')
 
 /** Explains why the node does not show a namespace, or any at all. */
 export const absenceOf = ns => `This node serves no namespace${ns === undefined ? '' : ` ${ns}`} that you may see. It may still be starting. ` +
@@ -21,28 +21,10 @@ export const drawOpener = (page, label, placeholder) => el('form', {
   class: 'search', onsubmit: act(({ target }) => { location.hash = addressOf({ page, ns: target.elements.ns.value.trim() }) })
 }, el('label', { class: 'note' }, label, el('input', { name: 'ns', type: 'text', required: true, placeholder })), el('button', null, 'Open'))
 
-/** Returns what is wrong with a group, in words, or undefined. */
-export function problemOf (group) {
-  const { faultTolerance, faults = [], members, otherGroups, needsDecision, missingPath, joinRefusal, state, backups, unready } = group
-  const why = faults.length === 0 ? '' : `: ${faults.join(', and ')}`
-  if (needsDecision !== undefined) return { level: 'bad', text: needsDecision }
-  if (joinRefusal !== undefined) return { level: 'bad', text: `Not admitted: ${joinRefusal}` }
-  if (missingPath !== undefined) return { level: 'bad', text: `No leader here: ${missingPath}` }
-  if (state === 'failed') return { level: 'bad', text: 'The group has failed on this node. The log of the node has the cause' }
-  if (group.waitsFor !== undefined) return { level: 'bad', text: 'The group waits for another one of its name, so nothing can be written' }
-  if (otherGroups > 0) return { level: 'bad', text: 'There is a second group under this name. They share no data' }
-  if (state === 'forming') return { level: 'warn', text: 'The group is forming' }
-  if (faultTolerance < 0) return { level: 'bad', text: `The majority of the voters is lost or out of reach, so this node cannot write${why}` }
-  if (hasNoLeader(group)) return { level: 'bad', text: 'There is no leader, so nothing can be written' }
-  if (unready !== undefined) return { level: 'warn', text: `Not ready: ${unready}` }
-  const short = members.filter(({ disk }) => disk !== undefined && disk.state !== 'ok')
-  if (short.length > 0) return { level: 'warn', text: `Short of disk space: ${short.map(({ peer }) => shortPeer(peer)).join(', ')}` }
-  const voters = members.filter(({ voter }) => voter).length
-  if (faultTolerance !== undefined && faultTolerance < 1 && voters > 1) {
-    return { level: 'warn', text: `If one more voter fails, writes stop${why}` }
-  }
-  if (isBehind(backups)) return { level: 'warn', text: `The backups are ${backups.state}` }
-  return undefined
+/** Returns the gravest condition of a group, or undefined if it has only notices. */
+export function problemOf ({ conditions }) {
+  const found = conditions.find(({ level }) => level === 'error') ?? conditions.find(({ level }) => level === 'warning')
+  return found && { level: found.level === 'error' ? 'bad' : 'warn', text: found.message.replace(/^\w/, first => first.toUpperCase()) }
 }
 
 /** Entries committed per second, one number for each second. */

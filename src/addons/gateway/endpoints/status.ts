@@ -17,6 +17,8 @@ const stats = z.looseObject({
   namespace: z.string(),
   clusterId: z.string(),
   state: z.string().describe('What this node is in the namespace, such as "leader" or "follower"'),
+  conditions: z.array(z.object({ code: z.string(), level: z.enum(['error', 'warning', 'notice']), message: z.string() }))
+    .readonly().optional().describe('All that is wrong with this member or its group'),
   term: z.int(),
   leader: z.string().optional().describe('Peer id. Absent while there is no leader'),
   commitIndex: z.int(),
