@@ -304,6 +304,7 @@ declare module 'raftmesh' {
     readonly namespace: string;
     readonly clusterId: string;
     readonly state: ClusterState;
+    readonly conditions?: readonly HealthCondition[] | undefined;
     readonly term: number;
     readonly leader?: string | undefined;
     readonly servedThrough?: string | undefined;
@@ -748,6 +749,12 @@ declare module 'raftmesh' {
       readonly role: Role;
     }>;
     readonly removed?: readonly string[] | undefined;
+  }
+  export type HealthCode = 'failed' | 'disk-stalled' | 'machine-hangs' | 'damaged' | 'disputed' | 'needs-decision' | 'not-admitted' | 'no-path' | 'not-serving' | 'no-majority' | 'no-leader' | 'leader-change' | 'waiting' | 'second-group' | 'catching-up' | 'behind' | 'disk-full' | 'disk-short' | 'voter-fault' | 'no-spare-voter' | 'snapshot-failing' | 'digest-failing' | 'backups-behind' | 'quota-full' | 'quota-near' | 'cron-ahead';
+  export interface HealthCondition {
+    readonly code: HealthCode;
+    readonly level: 'error' | 'warning' | 'notice';
+    readonly message: string;
   }
   export interface Held extends AsyncDisposable {
     readonly name: string;
@@ -2375,8 +2382,10 @@ declare module 'raftmesh/express-rate-limit' {
     readonly localKeys = false;
     readonly prefix: string;
     constructor(handle: KeyValue, options?: RaftmeshRateLimitStoreOptions);
-    init({ windowMs }: {
+    init(options: {
       readonly windowMs: number;
+      readonly skipFailedRequests?: boolean;
+      readonly skipSuccessfulRequests?: boolean;
     }): void;
     increment(key: string): Promise<RateLimitHits>;
     decrement(key: string): Promise<void>;
@@ -2395,7 +2404,6 @@ declare module 'raftmesh/express-rate-limit' {
 
 declare module 'raftmesh/express-session' {
   import type { EventEmitter } from 'node:events';
-  import { Duration } from 'raftmesh';
   import { KeyValue } from 'raftmesh';
   export {};
   export class RaftmeshSessionStore extends EventEmitter {
@@ -2414,7 +2422,7 @@ declare module 'raftmesh/express-session' {
   }
   export interface RaftmeshSessionStoreOptions {
     readonly prefix?: string | undefined;
-    readonly ttl?: Duration | undefined;
+    readonly ttl?: string | undefined;
   }
   export type SessionCallback<Result = undefined> = (error: Error | null, result?: Result) => void;
 }
@@ -2663,6 +2671,8 @@ declare module 'raftmesh/spawn' {
   import { GetItemOptions } from 'raftmesh';
   import { GroupFailedError } from 'raftmesh';
   import { GroupPolicy } from 'raftmesh';
+  import { HealthCode } from 'raftmesh';
+  import { HealthCondition } from 'raftmesh';
   import { Held } from 'raftmesh';
   import { HistoryOptions } from 'raftmesh';
   import { HttpServer } from 'raftmesh';
@@ -2999,6 +3009,8 @@ declare module 'raftmesh/spawn' {
   export { GetItemOptions };
   export { GroupFailedError };
   export { GroupPolicy };
+  export { HealthCode };
+  export { HealthCondition };
   export { Held };
   export { HistoryOptions };
   export { HttpServer };
