@@ -114,7 +114,7 @@ it('an optional namespace that waits leaves the node ready, fails the status, an
   connect(old, young)
   await vi.waitFor(() => { expect(young.cluster.stats().waitsFor).toBe(old.id) }, WAIT)
   expect(young.node.isReady()).toBe(true)
-  expect(await young.run('status')).toEqual({ code: 1, text: expect.stringContaining('waits for another group') })
+  expect(await young.run('status')).toEqual({ code: 1, text: expect.stringContaining(`waits, because cluster ${old.id}`) })
   expect((await young.run('status', NS)).text).toContain(`WAITING: ${NS} waits, because cluster ${old.id}`)
   await expect(young.run('ready', NS, '--timeout', '1s')).rejects.toThrow(`waits, because cluster ${old.id}`)
   await young.cluster.destroy()

@@ -45,7 +45,7 @@ describe.skipIf(!await hasCheckout(LAST_RELEASE))('calls during an upgrade', () 
       expect(await hit(client)).toEqual([1, 2].map(value => ({ value, revision: expect.any(Number) })))
       expect((await client.increment('hits')).value).toBe(3)
       if (ofMember === current) expect((await hit(cluster))[0].ttl).toBeGreaterThan(0)
-      else await expect(client.touch('hits', '2h')).rejects.toThrow('older version')
+      else await expect(client.touch('hits', '2h')).rejects.toThrow('needs a newer')
     }
   }, 60_000)
 

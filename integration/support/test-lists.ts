@@ -65,6 +65,7 @@ export const SLOW = [
   'test/storage/journal-crash.test.ts',
   'test/storage/node/journaled-store.test.ts',
   'test/storage/segments/runs.test.ts',
+  'integration/adapters/express-rate-limit.test.ts',
   'integration/adapters/express-session.test.ts',
   'integration/adapters/socket-io.test.ts',
   'integration/api/deleted-names.test.ts',

@@ -12,7 +12,7 @@ import { makeSamples } from '../../../test/compatibility/public-objects/samples.
 type Method = (...args: unknown[]) => unknown
 
 /** Types that only an HTTP server, a state machine or a test calls, and those that work on files without a node. */
-const WITHOUT_NODE = /^(raftmesh.*|Backups|ExactlyOnce|Gateway|NodeStore|TestMesh|TestNode)$/
+const WITHOUT_NODE = /^(raftmesh.*|Backups|ExactlyOnce|Gateway|NodeStore|RaftmeshRateLimitStore|TestMesh|TestNode)$/
 /** Methods that end something. They succeed after the stop of the node, so no error can show whether they have the line. */
 const ENDING = ['close', 'consume', 'drain', 'leaveAll', 'release', 'resign', 'return', 'safeToStop', 'shutdown', 'stop']
 /** It needs a state machine, which the sample of `CommandSession` has. */
@@ -28,6 +28,7 @@ const ARGUMENTS: Record<string, unknown[] | undefined> = {
   deleteRange: [{ all: true }],
   pushMany: [[{ value: '1' }]],
   query: [new Uint8Array(1)],
+  touch: ['key', 1_000],
   'DeadLetters.remove': [[1]],
   'DeadLetters.retry': [[1]],
   'JsonCron.add': [{ name: 'job', every: 1_000, data: 1 }],

@@ -214,6 +214,8 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     ['barrier', async barrier => await client.get('key', { barrier })],
     ['ttl', async (ttl, key) => { await stays(key, client.set(key, '', { ttl })) }],
     ['ttl', async (ttl, key) => { await stays(key, client.increment(key, 1, { ttl })) }],
+    ['ttl', async (ttl, key) => { await stays(key, client.txn({ then: [{ type: 'set', key, value: '' }, { type: 'touch', key, ttl }] })) }],
+    ['ttl', async (ttl, key) => { await stays(key, client.set(key, '').then(async () => await client.touch(key, ttl))) }],
     ['ttl', async (ttl, key) => { await stays(key, client.batch([{ type: 'set', key, value: '', ttl }])) }],
     ['delay', async (delay, name) => { await isDelayed(name, client.queue(name).push('', { delay })) }],
     ['ttl', async (ttl, key) => { await stays(key, client.txn({ then: [{ type: 'set', key, value: '', ttl }] })) }],
@@ -327,6 +329,7 @@ describe('a duration of the command line works, or is refused by name', () => {
   const USES: Record<string, (name: string, flag: string[]) => Promise<unknown>> = {
     set: async (name, flag) => { await stays(name, run('set', [NS, name, 'v', ...flag])) },
     increment: async (name, flag) => { await stays(name, run('increment', [NS, name, ...flag])) },
+    touch: async (name, flag) => { await stays(name, client.set(name, '').then(async () => await run('touch', [NS, name, ...flag]))) },
     'lease grant': async (_, flag) => { await run('lease grant', [NS, ...flag]) },
     lock: async (name, flag) => { await run('lock', [NS, name, ...flag, ...CHILD]) },
     'election run': async (name, flag) => { await run('election run', [NS, name, 'v', ...flag, ...CHILD]) },

@@ -47,15 +47,15 @@ export class RaftmeshSessionStore extends EventEmitter {
     this.#handle = checkHandle(handle, 'RaftmeshSessionStore')
     this.#prefix = checkName(options.prefix ?? 'session/', 'prefix')
     if (typeof options.ttl === 'number' || /^[\s\d._]+$/.test(String(options.ttl))) {
-      throw new InvalidArgumentError(`The ttl of sessions needs a unit, because other stores count it in seconds: write "${options.ttl}s" ` +
-        `or "${options.ttl}ms"`)
+      throw new InvalidArgumentError(`The ttl of sessions needs a unit, because other stores count it in seconds: ` +
+        `write "${options.ttl}s" or "${options.ttl}ms"`)
     }
     this.#sessions = new Sessions(handle, this.#prefix, checkDuration(options.ttl, DAY_MS, 'ttl', { min: 1, max: MAX_KEY_TTL }))
   }
 
   /** Reads a session with its current `cookie.expires`, or null if there is none. The read is linearizable. */
   get<Session = Record<string, unknown>> (id: string, callback: SessionCallback<Session | null>): void {
-    this.#answer(checkCallback(callback, 'get'), this.#sessions.get(id) as Promise<Session | null>)
+    this.#read(callback, async () => await this.#sessions.get(id) as Session | null)
   }
 
   /**
@@ -63,48 +63,52 @@ export class RaftmeshSessionStore extends EventEmitter {
    * and its time is over, the call fails with ConflictError.
    */
   set (id: string, session: object, callback?: SessionCallback): void {
-    this.#answer(callback, this.#sessions.set(id, session as SessionData))
+    this.#write(callback, async () => { await this.#sessions.set(id, session as SessionData) })
   }
 
   /** Saves a session of `@fastify/session`. Fails with the code `ENOENT` if a write finds no session of that generation. */
   compareAndSet (id: string, expectedGeneration: string, session: object, callback?: SessionCallback): void {
-    const saving = this.#sessions.compareAndSet(id, expectedGeneration, session as SessionData)
-    this.#answer(callback && ((error, exists) => { callback(error ?? (exists === true ? null : sessionEnded())) }), saving)
+    this.#write(callback, async () => {
+      if (!await this.#sessions.compareAndSet(id, expectedGeneration, session as SessionData)) throw new SessionEndedError()
+    })
   }
 
   /** Stores the cookie of a session with its expiry, and none of its other fields. It revives no session. */
   touch (id: string, session: object, callback?: SessionCallback): void {
-    this.#answer(callback, this.#sessions.touch(id, session as SessionData))
+    this.#write(callback, async () => { await this.#sessions.touch(id, session as SessionData) })
   }
 
-  destroy (id: string, callback?: SessionCallback): void { this.#answer(callback, this.#sessions.destroy(id)) }
+  destroy (id: string, callback?: SessionCallback): void { this.#write(callback, async () => { await this.#sessions.destroy(id) }) }
 
   /** Lists all sessions as of one revision, each with its `id`. */
   all<Session = Record<string, unknown>> (callback: SessionCallback<Session[]>): void {
-    this.#answer(checkCallback(callback, 'all'), this.#sessions.all() as Promise<Session[]>)
+    this.#read(callback, async () => await this.#sessions.all() as Session[])
   }
 
   /** Counts the sessions, by listing their keys. */
   length (callback: SessionCallback<number>): void {
-    this.#answer(checkCallback(callback, 'length'), this.#handle.keys({ prefix: this.#prefix }).then(keys => keys.length))
+    this.#read(callback, async () => (await this.#handle.keys({ prefix: this.#prefix })).length)
   }
 
   /** Destroys all sessions. Many sessions take several writes. */
   clear (callback?: SessionCallback): void {
-    this.#answer(callback, deletePrefix(this.#handle, this.#prefix, { limit: 1_000 }).then(() => {}))
+    this.#write(callback, async () => { await deletePrefix(this.#handle, this.#prefix, { limit: 1_000 }) })
   }
 
   /** Destroys the session of a request, and gives it a new one. For express-session. */
   regenerate (request: object, callback?: SessionCallback): void {
-    this.#answer(callback, this.#sessions.destroy((request as SessionRequest).sessionID).finally(() => { this.#generate(request) }))
+    this.#write(callback, async () => {
+      await this.#sessions.destroy((request as SessionRequest).sessionID).finally(() => { this.#generate(request) })
+    })
   }
 
   /** Like `get`, but returns a session with the methods of express-session, or undefined. */
   load<Session = Record<string, unknown>> (id: string, callback: SessionCallback<Session>): void {
     const request = { sessionID: id, sessionStore: this, headers: {} }
-    this.#answer(checkCallback(callback, 'load'), this.#sessions.get(id).then(data => {
+    this.#read(callback, async () => {
+      const data = await this.#sessions.get(id)
       return data === null ? undefined : this.createSession<Session>(request, data)
-    }))
+    })
   }
 
   /** Gives a request the session that `get` has returned. For express-session. */
@@ -135,12 +139,19 @@ export class RaftmeshSessionStore extends EventEmitter {
     generate.call(this, request)
   }
 
-  #answer<Result> (callback: SessionCallback<Result> | undefined, result: Promise<Result | undefined | void>): void {
-    const report = callback ?? ((error: Error | null): void => { if (error !== null) this.#reportLost(error) })
+  /** Needs a callback, because a program that awaits the call would get undefined, and take it for a missing session. */
+  #read<Result> (callback: SessionCallback<Result>, run: () => Promise<Result | undefined>): void {
+    if (typeof callback !== 'function') {
+      throw new InvalidArgumentError(`RaftmeshSessionStore needs a callback, got ${describe(callback)}: its methods return no promise`)
+    }
     // Not within the promise, so that an exception of the callback is an uncaught one.
-    result.then(
-      value => { process.nextTick(report, null, value) },
-      (error: unknown) => { process.nextTick(report, notMissing(error as Error)) })
+    run().then(
+      value => { process.nextTick(callback, null, value) },
+      (error: unknown) => { process.nextTick(callback, notMissing(error as Error)) })
+  }
+
+  #write (callback: SessionCallback | undefined, run: () => Promise<undefined>): void {
+    this.#read(callback ?? (error => { if (error !== null) this.#reportLost(error) }), run)
   }
 
   #reportLost (error: Error): void {
@@ -149,17 +160,14 @@ export class RaftmeshSessionStore extends EventEmitter {
   }
 }
 
-/** Without a callback, a program that awaits the call would get undefined, and take it for a missing session. */
-function checkCallback<Result> (callback: SessionCallback<Result>, method: string): SessionCallback<Result> {
-  if (typeof callback === 'function') return callback
-  throw new InvalidArgumentError(`${method} of RaftmeshSessionStore needs a callback, got ${describe(callback)}: it returns no promise`)
-}
+class SessionEndedError extends ConflictError {
+  readonly code = 'ENOENT'
 
-function sessionEnded (): Error {
-  return Object.assign(new ConflictError('The session was destroyed, regenerated or has expired: nothing was saved'), { code: 'ENOENT' })
+  constructor () { super('The session was destroyed, regenerated or has expired: nothing was saved') }
 }
 
 /** Both packages take the code `ENOENT` for a missing session, but a failed disk can have it too. */
 function notMissing (error: Error & { readonly code?: unknown }): Error {
-  return error.code === 'ENOENT' ? new UnavailableError(`The store of sessions has failed: ${error.message}`, { cause: error }) : error
+  if (error.code !== 'ENOENT' || error instanceof SessionEndedError) return error
+  return new UnavailableError(`The store of sessions has failed: ${error.message}`, { cause: error })
 }

@@ -9,7 +9,7 @@ import { checkHandle } from '../../recipes/shared/check-handle.js'
 import { checkName } from '../../recipes/shared/names.js'
 import { MAX_KEY_TTL } from '../../base/size-limits.js'
 import type { Duration } from '../../base/values.js'
-import type { KeyValue } from '../../recipes/key-value.js'
+import type { KeyValue, SetOptions } from '../../recipes/key-value.js'
 
 export interface RaftmeshStoreOptions {
   /** Beginning of all keys of the store. Default `keyv/`. */
@@ -161,7 +161,7 @@ export class RaftmeshStore extends EventEmitter {
     }
   }
 
-  async #write (key: string, value: unknown, ttl: Duration | undefined): Promise<true> {
+  async #write (key: string, value: unknown, ttl: SetOptions['ttl']): Promise<true> {
     if (ttl === 0) await this.delete(key)
     else await this.#handle.set(this.#keyOf(key), value as string, { ttl })
     return true

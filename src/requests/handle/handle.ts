@@ -50,7 +50,6 @@ import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
   ReadOptions, ReadResult, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
 } from '../../recipes/key-value.js'
-import type { Duration } from '../../base/values.js'
 import type { Incremented, IncrementOptions, ReadRowOptions, Touched } from '../../api/api.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 import type { ClaimedLease, Holding, OfGroup } from '../../recipes/shared/granting-group.js'
@@ -150,7 +149,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return ttl === undefined ? { revision, value } : { revision, value, ttl }
   }
 
-  async touch (key: Key, ttl: Duration, options?: WriteOptions): Promise<Touched> {
+  async touch (key: Key, ttl: Parameters<KeyValue['touch']>[1], options?: WriteOptions): Promise<Touched> {
     const { revision, results: [result] } = await this.#transact('touch', toTouch(key, ttl, options), options)
     return { revision, touched: result?.type === 'touch' && result.touched }
   }

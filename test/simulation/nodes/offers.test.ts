@@ -61,8 +61,9 @@ describe('a write that a voter forwards', () => {
         return applyOn(triangle, writer, async () => await cluster.set('k', value))
       }
       for (const value of ['first', 'second']) expect(write(value)).toBeGreaterThan(4 * ONE_WAY_MS)
-      using _measured = vi.spyOn(CommandStreams.prototype, 'roundTripMs').mockReturnValue(2 * ONE_WAY_MS)
+      using measured = vi.spyOn(CommandStreams.prototype, 'roundTripMs').mockReturnValue(2 * ONE_WAY_MS)
       expect(write('third')).toBeLessThan(3 * ONE_WAY_MS)
+      expect(measured).toHaveBeenCalled()
     })
   })
 
