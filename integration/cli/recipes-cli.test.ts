@@ -61,7 +61,7 @@ describe('counters and keys that expire', () => {
   })
 
   it('touch gives a key a new ttl, which increment prints', async () => {
-    await expect(type(['touch', NS, 'touched', '--ttl', '1h'])).rejects.toThrow('touched has no value')
+    expect(JSON.parse(await type(['touch', NS, 'touched', '--ttl', '1h', '--json']))).toMatchObject({ touched: false })
     await type(['set', NS, 'touched', '1'])
     await expect(type(['touch', NS, 'touched'])).rejects.toThrow('touch needs --ttl')
     expect(await type(['touch', NS, 'touched', '--ttl', '1h'])).toMatch(/^touched touched at revision \d+$/)

@@ -408,6 +408,7 @@ const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
     await measure('json.read', () => json.read('own'))
     await measure('json.update', () => json.update('own', () => 2))
     await measure('json.increment', () => json.increment('own'))
+    await measure('json.touch', () => json.touch('own', '1d'))
     await measure('json.batch', () => json.batch([{ type: 'set', key: 'own too', value: 1 }]))
     await measure('json.txn', () => json.txn({ compare: [{ key: 'own', exists: true }], then: [{ type: 'get', key: 'own' }] }))
     await measure('json.scan', () => json.scan({ limit: 5 }))

@@ -17,7 +17,7 @@ class SlowAcks extends Triangle {
   readonly stranger = gatewayClient(this.leader, namespace.name, this.strangerId)
 
   constructor () {
-    const network = { meanMs: 1, loss: 0, duplicate: 0, reorder: 0, quiet: 0, ordersRequests: true }
+    const network = { meanMs: 1, loss: 0, duplicate: 0, reorder: 0, quiet: 0, ordersRequests: true, roundTripMs: ACK_DELAY_MS }
     super({ namespaces: [{ ...namespace, election: 1_000, hasRoles: true }], network })
     this.await('the rights are set', async () => {
       await this.cluster.setRole(this.strangerId, 'none')

@@ -17,6 +17,8 @@ export interface NetworkPlan {
   readonly ordersRequests?: boolean
   /** Additional latency of acknowledgements until the faults end, in ms. Default: 0. */
   readonly ackLagMs?: number
+  /** The round trip that streams report, in ms. Only a member with a distant leader asks for offers. Default: `ackLagMs`. */
+  readonly roundTripMs?: number
 }
 
 export interface NamespacePlan {

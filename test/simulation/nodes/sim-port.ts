@@ -61,8 +61,10 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
 
   constructor (private readonly world: World, private readonly node: SimNode, private readonly peer: string) {}
 
-  /** Only a member with a distant leader asks for offers, which late acknowledgements are there to test. */
-  get roundTripMs (): number { return this.world.plan.network.ackLagMs ?? 0 }
+  get roundTripMs (): number {
+    const { roundTripMs, ackLagMs } = this.world.plan.network
+    return roundTripMs ?? ackLagMs ?? 0
+  }
 
   async request (body: RequestBody, { timeout, signal, keys }: RequestLimits = {}): Promise<Response> {
     const { node, world, peer } = this

@@ -18,7 +18,7 @@ export class DoubleFaultWorld extends World {
 
   constructor (seed: number) {
     const plan = planOf({ nodes: VOTERS, founded: [Array.from({ length: VOTERS }, (_, i) => i)] })
-    super(seed, { plan: { ...plan, network: { ...plan.network, meanMs: 20, ordersRequests: true } } })
+    super(seed, { plan: { ...plan, network: { ...plan.network, meanMs: 20, roundTripMs: 40, ordersRequests: true } } })
   }
 
   /** Returns the results of the writes that were done, by caller and in the order of the calls. */

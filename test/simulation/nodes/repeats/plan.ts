@@ -27,7 +27,7 @@ export function drawRepeats (seed: number): { topics: ReadonlySet<Topic>, plan: 
     nodes,
     clients: 2,
     namespaces: [{ ...base.namespaces[0], ...snapshots, name: NAME, group: NAME, mode: 'expect', founders, late: [], learners: [], hasRoles: true }],
-    network: { ...base.network, meanMs: random.pick([0.3, 1, 5]) },
+    network: { ...base.network, ...random.pick([{ meanMs: 0.3 }, { meanMs: 1, roundTripMs: 10 }, { meanMs: 5, roundTripMs: 10 }]) },
     requestMs: random.pick([600, 3_000]),
     outageMs: random.pick([50, 200]),
     founded: true,
