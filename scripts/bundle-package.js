@@ -34,7 +34,13 @@ async function bundleEntries () {
     minifyInternalExports: false,
     comments: { jsdoc: false },
     // The imports of a chunk run before its code. In a chunk of its own, the polyfill runs before libp2p.
-    codeSplitting: { groups: [{ name: 'polyfill', test: /[\\/]base[\\/]polyfill\.js$/ }] }
+    codeSplitting: {
+      groups: [
+        { name: 'polyfill', test: /[\\/]base[\\/]polyfill\.js$/ },
+        // Each adapter uses other helpers, and each such set would be a file that every program loads.
+        { name: 'helpers', test: /[\\/]src[\\/]base[\\/](arguments|caller-stack|failures|print-as|size-limits|warn|async[\\/]backoff)\.js$/ }
+      ]
+    }
   })
   await bundle.close()
   return output
