@@ -80,7 +80,7 @@ export class RaftmeshRateLimitStore {
   async resetKey (key: string): Promise<void> { await this.#handle.delete(this.prefix + key) }
 
   /** Deletes all keys with the prefix. Many keys take several writes. */
-  async resetAll (): Promise<void> { await deletePrefix(this.#handle, this.prefix, { limit: 1_000 }) }
+  async resetAll (): Promise<void> { await deletePrefix(this.#handle, this.prefix) }
 
   /** Checked at each use, because express-rate-limit only logs an error of `init`. */
   get #window (): number {

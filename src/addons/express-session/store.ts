@@ -92,7 +92,7 @@ export class RaftmeshSessionStore extends EventEmitter {
 
   /** Destroys all sessions. Many sessions take several writes. */
   clear (callback?: SessionCallback): void {
-    this.#write(callback, async () => { await deletePrefix(this.#handle, this.#prefix, { limit: 1_000 }) })
+    this.#write(callback, async () => { await deletePrefix(this.#handle, this.#prefix) })
   }
 
   /** Destroys the session of a request, and gives it a new one. For express-session. */

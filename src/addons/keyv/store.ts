@@ -21,8 +21,6 @@ export interface RaftmeshStoreOptions {
   readonly throwOnErrors?: boolean | undefined
 }
 
-/** Maximum number of keys that `clear` deletes in one write. */
-const CLEAR_STEP = 1_000
 /** Maximum number of calls that start together, and so share a request. Each step has a timeout of its own. */
 const CALL_STEP = 1_000
 /** Keyv 6 subtracts the time that has passed from a ttl. A ttl that is at most this many ms below whole years was meant as those years. */
@@ -150,7 +148,7 @@ export class RaftmeshStore extends EventEmitter {
   async clear (): Promise<void> {
     const prefix = this.#keyOf('')
     if (this.#keyvs > 1 || (this.#keyvs === 1 && (this.#namespace ?? '') === '')) await this.#checkOwn(prefix)
-    await deletePrefix(this.#handle, prefix, { limit: CLEAR_STEP })
+    await deletePrefix(this.#handle, prefix)
   }
 
   /** Iterates over the keys of Keyv's namespace with their stored text. */

@@ -293,7 +293,7 @@ const reportsTimeLeft = (command: PendingCommand): boolean => !isPlainWrite(comm
 
 function increments (command: KvCommand): boolean {
   if (command.type === 'session' || command.type === 'owned') return increments(innerOf(command))
-  return command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'increment')
+  return command.type === 'txn' && [command.then, command.else].some(ops => ops.some(({ type }) => type === 'increment'))
 }
 
 /** Returns whether a command reads or writes keys that can have a ttl. */

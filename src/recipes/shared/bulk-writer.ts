@@ -80,14 +80,16 @@ function explained (error: unknown, namespace: string, signal: AbortSignal | und
 }
 
 export interface DeletePrefixOptions extends AbortOptions {
-  /** Number of keys in one write. */
-  readonly limit: number
+  /** Number of keys in one write. Default 1,000. */
+  readonly limit?: number
   /** Called after each write but the last, with the number of keys that are deleted so far. */
   readonly onProgress?: (deleted: number) => void
 }
 
 /** Deletes all keys with a prefix, in as many writes as they need. */
-export async function deletePrefix (kv: KeyValue, prefix: string, { limit, signal, onProgress }: DeletePrefixOptions): Promise<Deleted> {
+export async function deletePrefix (
+  kv: KeyValue, prefix: string, { limit = 1_000, signal, onProgress }: DeletePrefixOptions = {}
+): Promise<Deleted> {
   const step = async (through: KeyValue): Promise<Deleted> => await through.deleteRange({ prefix, limit, signal })
   // Most prefixes need only this write, and a session would add two more.
   let last = await step(kv)
